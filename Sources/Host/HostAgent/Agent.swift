@@ -46,7 +46,9 @@ public struct Agent: Sendable {
         let hub = HubLink(configuration, effects: effects, logger: logger)
         let clock = try await ClockKeeper(configuration, effects: effects, hub: hub, logger: logger)
         let host = AgentHost(
-            configuration: configuration, effects: effects, hub: hub, clock: clock, localHub: localManagement,
+            configuration: configuration, effects: effects, hub: hub,
+            trials: SiteTrials(configuration: configuration, effects: effects, hub: hub, logger: logger), clock: clock,
+            localHub: localManagement,
             logger: logger)
         if try await HostReset(host: host).performIfRequested(removingKubernetes: {
             try await leaveCluster(host, by: $0)
@@ -118,7 +120,7 @@ public struct Agent: Sendable {
 
     private func makeServices(_ host: AgentHost, _ registration: HostRegistrationRecord) -> AgentServices {
         AgentServices(
-            configuration: configuration, effects: effects, record: host.record, hub: host.hub,
+            configuration: configuration, effects: effects, record: host.record, hub: host.hub, trials: host.trials,
             registration: registration, logger: logger)
     }
 
@@ -137,6 +139,7 @@ private struct AgentServices: Sendable {
     let effects: HostEffects
     let record: HostRecordFiles
     let hub: HubLink
+    let trials: SiteTrials
     let registration: HostRegistrationRecord
     let logger: Logger
     let directory: SiteDirectory
@@ -149,11 +152,13 @@ private struct AgentServices: Sendable {
 
     init(
         configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
+        trials: SiteTrials,
         registration: HostRegistrationRecord, logger: Logger
     ) {
         self.configuration = configuration
         self.record = record
         self.hub = hub
+        self.trials = trials
         self.registration = registration
         self.logger = logger
         let directory = SiteDirectory(configuration, files: effects.files)
@@ -171,7 +176,7 @@ private struct AgentServices: Sendable {
         link = MachineLink(
             hostName: registration.name, address: configuration.address, namespace: registration.namespace,
             owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
-        system = SystemLink(registration, hub: hub, machine: link, time: effects.time, logger: logger)
+        system = SystemLink(registration, hub: hub, machine: link, trials: trials, time: effects.time, logger: logger)
         let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
         let fetcher = ContentFetcher(
             registry: Registry(
@@ -255,7 +260,7 @@ private struct AgentServices: Sendable {
             },
             { await link.deliverChanges() },
             { try await supervise("reconcile stage", executor.runReconcileStage) },
-            { try await supervise("user data", UserDataFollower(executor: executor) { await link.machine }.run) },
+            { try await supervise("access", AccessController(executor: executor).run) },
             { try await supervise("inventory reporter", inventory.run) },
             { try await supervise("request handler", requests.run) },
             { try await manageSystem(send) },
@@ -420,12 +425,12 @@ private struct AgentServices: Sendable {
         let images = ImageDownloader(cache: cache, effects: effects)
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record, images: images, settings: settings,
-            site: access, logger: logger, localManagement: localManagement)
+            site: access, trials: trials, logger: logger, localManagement: localManagement, handover: handover)
     }
 
     private func keepFallbackRoute() async throws {
         try await FallbackRoute(address: configuration.address, effects: effects).run {
-            try await record.settings() != nil
+            try await record.hasSettings()
         }
     }
 

@@ -86,7 +86,7 @@ struct UpgradeBehaviourTests {
         .repave: [.downloading, .writing, .importing, .prepared, .rebooting, .configuring, .validating],
         .reboot: [.prepared, .configuring, .rebooting, .validating],
         .serviceRestart: [.prepared, .configuring, .restarting, .validating],
-        .configReload: [.prepared, .configuring],
+        .configReload: [.prepared, .configuring, .validating],
     ]
 
     private func revision(_ cell: Cell, _ digit: String) throws -> ClusterRevision {

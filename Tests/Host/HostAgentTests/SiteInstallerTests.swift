@@ -15,8 +15,8 @@ struct SiteInstallerTests {
     func preparesBoot(anchors: String) async throws {
         let own: JSONValue = ["ntpServers": ["own"], "caCertificates": [.string(Self.certificate)]]
         let record: JSONValue = [
-            "confirmed": ["properties": ["ntpServers": ["confirmed"]]],
-            "trial": ["properties": ["ntpServers": ["new"]]],
+            "confirmed": ["shared": ["ntpServers": ["confirmed"]]],
+            "trial": ["shared": ["ntpServers": ["new"]]],
         ]
         let host = try TestHost(files: [
             "/data/user-data.json": #"{"corbel": {"site": \#(own.encodedText)}}"#,

@@ -355,6 +355,7 @@ extension HostAction.Operation {
         case .commit: "commit"
         case .reboot: "reboot"
         case .applyConfiguration(let state, _): "configure \(state.revision)"
+        case .applySite(let id): "site \(id)"
         case .restartServices(let names): "restart \(names.joined(separator: ","))"
         case .runSteps(.bootstrap(_, let restore)): restore.map { "restore \($0)" } ?? "bootstrap"
         case .runSteps(.upgradeKubernetes(_, let to, _)): "upgrade to \(to.kubernetesVersion)"

@@ -225,7 +225,7 @@ struct RolloutCommandTests {
         }
     }
 
-    @Test("Revert leads back to the previous revision, and is rejected if the profiles have changed since")
+    @Test("Revert leads back to the previous revision, also if the profile has been edited in place")
     func revertRestoresPreviousSpec() async throws {
         try await TestHub.run { hub in
             let all = Samples.profile() + "---\n" + Samples.cluster
@@ -242,9 +242,9 @@ struct RolloutCommandTests {
             let back = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
             #expect(back.code == 0 && back.results.contains("restored the previous spec"), "\(back)")
             _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile(maxPods: 200))
-            let refused = try await hub.corbel("rollout", "revert", "site", "--no-wait")
-            #expect(
-                refused.code == 1 && refused.progress.contains("these layers would still differ: k8s"), "\(refused)")
+            let kept = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
+            let revert = try await hub.client.find(EdgeCluster.self, namespace: "default", name: "site")?.revert
+            #expect(kept.code == 0 && revert?.to == first.digest, "\(kept)")
         }
     }
 

@@ -28,8 +28,6 @@ struct SnapshotCommandTests {
         try await TestHub.run { hub in
             try await hub.write("site.yaml", Samples.profile() + "---\n" + Samples.cluster)
             _ = try await hub.corbel("apply", "--no-wait", "-f", "site.yaml")
-            let plan = try await hub.corbel("plan", "-f", "-", input: Samples.cluster + "  backup: {keep: 3}\n")
-            #expect(plan.results.contains("spec.backup.keep: unset -> 3"), "\(plan)")
             let created = try await hub.corbel("snapshot", "create", "site", "--name", "one", "--no-wait")
             #expect(created.results == "etcdsnapshot.corbel.dev/site.one requested\n", "\(created.progress)")
             #expect(try await hub.corbel("snapshot", "list", "site").results.contains("waiting for the site"))

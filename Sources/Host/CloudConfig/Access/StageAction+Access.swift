@@ -54,6 +54,14 @@ extension StageAction {
         return action
     }
 
+    /// Returns the action with only the allowed grants; `nil` if it gives none of them.
+    func limitingAccess(to allowed: Set<Grant>) -> Self? {
+        let kept = grants.filter(allowed.contains)
+        if kept.count == grants.count { return self }
+        // Only keys are given several at a time.
+        return kept.first.map { .authorize(field, kept.map(\.detail), for: $0.user) }
+    }
+
     /// Removes all keys that Corbel has added, except for the given ones.
     static func revokeKeys(of user: String, except keys: [String]) -> Self {
         let filter = #"""

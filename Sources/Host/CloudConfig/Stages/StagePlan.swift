@@ -15,6 +15,28 @@ public struct StagePlan: Sendable, Hashable {
         stages[.boot] = [StageStep(actions: [.authorize("spec.sshAuthorizedKeys", valid, for: "root")])]
     }
 
+    /// Returns the plan without the users, passwords, groups, sudo rules and SSH keys that `others` do not give too.
+    public func limitingAccess(to others: [StagePlan]) -> StagePlan {
+        let later = others.flatMap { $0.stages.values.joined() }.flatMap(\.actions)
+        // A password or a rule of sudo that was replaced counts as removed.
+        let replaced = stages.values.joined().flatMap(\.actions).flatMap { action in
+            action.grants.filter { grant in
+                [.password, .sudo].contains(grant.kind)
+                    && !later.contains { $0.grants == [grant] && $0.input == action.input }
+            }
+        }
+        let allowed = Set(later.flatMap(\.grants)).subtracting(replaced)
+        var plan = self
+        plan.stages = stages.mapValues { steps in
+            steps.map { step in
+                var step = step
+                step.actions = step.actions.compactMap { $0.limitingAccess(to: allowed) }
+                return step
+            }
+        }
+        return plan
+    }
+
     /// Reads the `stages` of a document.
     ///
     /// - Parameter path: The path of the document, for error messages.

@@ -15,8 +15,10 @@ struct ActionExecutor: Sendable {
     let images: ImageDownloader
     let settings: SettingsReader
     let site: SiteAccess
+    let trials: SiteTrials
     let logger: Logger
     var localManagement: LocalManagement?
+    var handover: SiteHandover?
     /// Serializes changes to the system's configuration by actions and by the hourly `reconcile` stage.
     let configurationLock = AsyncSemaphore(width: 1)
 
@@ -84,6 +86,7 @@ struct ActionExecutor: Sendable {
             case .reboot: try await effects.power.reboot()
             case .applyConfiguration(let state, let occasion):
                 try await exclusively { try await applyConfiguration(state, at: occasion) }
+            case .applySite(let id): try await trials.apply(assignment: id)
             case .restartServices(let names):
                 try await exclusively { try await restart(names) }
             case .runSteps(let procedure): return try await exclusively { try await run(procedure) }
@@ -160,9 +163,10 @@ struct ActionExecutor: Sendable {
     // MARK: Distributions
 
     private func applyConfiguration(_ state: HostState, at occasion: ConfigurationOccasion) async throws {
-        guard let node = try await settings.node(for: state) else { return }
+        guard let node = try await settings.node(for: state, isExact: occasion != .start) else { return }
         // First, so that a rollback returns to the previous stages even if the rest fails because of the new ones.
         try await stages.propose(node.stages)
+        try await applySite(of: node, at: occasion)
         try await kubernetes.activate(imageOf: state)
         // A new system must not leave FIPS mode. In agent mode, no rollback could bring it back.
         if occasion != .start, node.requiresFIPS, state.osImage != AgentMode.systemURI { try await confirmFIPSMode() }
@@ -172,6 +176,18 @@ struct ActionExecutor: Sendable {
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
         try await change(node.specification.role, by: list, with: steps)
         try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+    }
+
+    private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
+        guard let revision = node.site else { return }
+        guard occasion != .start else { return _ = try await trials.handle(.resumed(revision: revision.name)) }
+        let apply: @Sendable () async throws -> Void = { [trials, site] in
+            // While the site's link is down, a wrong proxy would pass on every host.
+            try await trials.apply(revision) { await HubProbe(access: site).neighbourReachesHub() == true }
+        }
+        // The site's endpoint would go down with the host's network.
+        guard let handover, await trials.trial().changesInterfaces(by: revision) else { return try await apply() }
+        try await handover.handOver(stayingOutFor: .zero, then: apply)
     }
 
     /// Applies the settings without an API server. The stages come first, since they may provide what it lacks.
@@ -205,7 +221,7 @@ struct ActionExecutor: Sendable {
     /// since it applies no configuration when its agent starts.
     func runReconcileStage() async throws {
         try await stages.waitForBoot()
-        if try await record.settings() == nil { try await reconcile() }
+        if try await !record.hasSettings() { try await reconcile() }
         while true {
             try await effects.time.sleep(for: .seconds(3600))
             try await reconcile()
@@ -228,7 +244,16 @@ struct ActionExecutor: Sendable {
     private func run(_ procedure: HostProcedure) async throws -> HostResult {
         switch procedure {
         case .bootstrap(let state, let restore):
+            // The host's own properties may have reached it together with this task.
+            if let id = site.hub.session.value.instructions?.task?.parameters.site, try await !record.hasSettings() {
+                try await trials.apply(assignment: id)
+            }
             let node = try await requiredSettings(state)
+            if var revision = node.site {
+                revision.isJoining = true
+                // A site adds hosts without its hub.
+                try await trials.apply(revision) { true }
+            }
             if try await stages.join(node.stages) { return HostResult(needsReboot: true) }
             try await FallbackRoute(address: configuration.address, effects: effects).addIfMissing()
             if node.requiresFIPS { try await confirmFIPSMode() }

@@ -355,11 +355,9 @@ actor HubLink {
         }
     }
 
-    /// Reports the outcome of the last assignment, and returns the current one; `nil` if the hub cannot complete it.
-    func siteAssignment(reporting outcome: SiteOutcome, address: String) async throws -> SiteAssignment? {
-        let body: JSONValue = ["outcome": outcome.json, "address": .string(address)]
-        let response = try await post("site", body, through: httpClient())
-        return response["assignment"].map { SiteAssignment(json: $0) }
+    /// Returns the content of the host's task for site properties; `nil` if it has none.
+    func siteAssignment() async throws -> SiteAssignment? {
+        try await post("site", [:], through: httpClient())["assignment"].map { SiteAssignment(json: $0) }
     }
 
     // MARK: A registered host

@@ -8,7 +8,7 @@ import PKI
 import ResourceClient
 
 /// Passes on the standalone task or the repair that the hub pushes, and reports its progress, the
-/// host's slots, its hold on updates and an outage of its site to the EdgeHost.
+/// host's slots, its site properties, its hold on updates and an outage of its site to the EdgeHost.
 actor SystemLink {
     /// What the EdgeHost shows of a ``HostReport``.
     struct Status: Sendable, Hashable {
@@ -18,6 +18,7 @@ actor SystemLink {
         var outage: HostOutage?
         var repair: HostTaskStatus?
         var hold: UpdateHold?
+        var site = SiteReport()
 
         /// The hub limits the size of the status, and all hosts without a cluster share a budget for writes.
         init(_ report: HostReport, taskID: String?, refusal: HostTaskStatus?) {
@@ -38,10 +39,13 @@ actor SystemLink {
     private let key: ObjectKey
     private let hub: HubLink
     private let machine: MachineLink
+    private let trials: SiteTrials
+    private let address: String
     private let time: any TimeSource
     private let logger: Logger
     /// The ID of the last standalone task. One that is past its gate continues after the hub has withdrawn it.
     private var taskID: String?
+    private var isSiteTask = false
     /// Why the assigned repair was not passed on.
     private var refusal: HostTaskStatus?
     /// What the EdgeHost showed at a version. The hub may return from a backup, without the last report.
@@ -50,11 +54,14 @@ actor SystemLink {
     private var pausedUntil = Duration.zero
 
     init(
-        _ registration: HostRegistrationRecord, hub: HubLink, machine: MachineLink, time: any TimeSource, logger: Logger
+        _ registration: HostRegistrationRecord, hub: HubLink, machine: MachineLink, trials: SiteTrials,
+        time: any TimeSource, logger: Logger
     ) {
         key = registration.key
         self.hub = hub
         self.machine = machine
+        self.trials = trials
+        address = trials.configuration.address
         self.time = time
         self.logger = logger
     }
@@ -66,12 +73,14 @@ actor SystemLink {
             var spec = hub.session.value.instructions.map { HostSpec(task: $0.task) }
             // As in maintenance, a task that is withdrawn before its gate starts again afterwards.
             if await machine.updateHold != nil, let task = spec?.task, !task.isRepair {
-                taskID = task.id
+                (taskID, isSiteTask) = (task.id, task.parameters.site != nil)
                 spec = HostSpec()
             }
             if let spec, spec != known, await prepare(spec.task, in: settings) {
                 known = spec
-                if let task = spec.task, !task.isRepair { taskID = task.id }
+                if let task = spec.task, !task.isRepair {
+                    (taskID, isSiteTask) = (task.id, task.parameters.site != nil)
+                }
                 send(.standaloneSpecChanged(refusal == nil ? spec.on(.local) : HostSpec()))
             }
             await deliver()
@@ -85,7 +94,11 @@ actor SystemLink {
         guard let task, task.isRepair else { return true }
         guard time.uptime >= pausedUntil else { return false }
         do {
-            try await settings.prepare(forRepairWith: signedRevision(of: task))
+            let revision = try await signedRevision(of: task)
+            let names =
+                revision.settings.secretKeys.isEmpty ? [] : [ClusterSettings.secretName(of: revision.clusterName)]
+            let secrets = try await hub.client().find(Secret.self, namespace: key.namespace, names: names)
+            try await settings.prepare(forRepairWith: revision, secret: secrets.first)
         } catch let error as StatusError where error.reason == .invalid {
             refusal = HostTaskStatus(
                 id: task.id, phase: .refused, reason: .invalidTask, message: error.message, since: time.now)
@@ -122,12 +135,18 @@ actor SystemLink {
         guard time.uptime >= pausedUntil, let report = await machine.report else { return }
         var status = Status(report, taskID: taskID, refusal: refusal)
         status.hold = await machine.updateHold
-        if let delivered, delivered == (status, version) { return }
         do {
+            status.site = try await trials.report()
+            if isSiteTask {
+                status.site.task = status.task.take()
+            }
+            if let delivered, delivered == (status, version) { return }
             let client = await hub.cachingClient()
             let stored = EdgeHost(try await client.get(key))
             var host = stored
             host.slots = status.slots
+            host.address = address
+            host.siteReport = status.site
             host.updateHold = status.hold
             host.outage = status.outage
             host.repairStatus = status.repair

@@ -41,17 +41,20 @@ extension AgentHost {
     }
 
     private func startTrial(of properties: SiteProperties) async throws {
-        if await keeper.isBusy() { throw StatusError(.conflict, "The host is running a task. Try again afterwards.") }
+        // A trial would make the steps or the health checks of a task fail.
+        if await state.value.link?.report?.task?.phase.isPastGate == true {
+            throw StatusError(.conflict, "The host is running a task. Try again afterwards.")
+        }
         let conflict = StatusError(.conflict, "Another change is on trial. Keep it, undo it, or wait for its end.")
-        var preview = await SiteTrial(site.record(), own: site.ownProperties(), address: configuration.address)
+        var preview = await trials.trial()
         guard preview.record.trial == nil else { throw conflict }
-        _ = preview.handle(.edited(properties, isMember: try await keeper.isMember()), now: .zero)
+        _ = preview.handle(.edited(properties, isMember: try await trials.isMember()), now: .zero)
         let outcome = preview.record.localOutcome
         guard outcome.result != .refused else { throw StatusError(.invalid, outcome.message) }
         let deadline = effects.time.uptime + SiteTrial.confirmationTimeout
         let isAccepted = edit.change { edit -> Bool in
             guard edit == nil else { return false }
-            edit = SitePropertyKeeper.Edit(properties: properties, deadline: deadline)
+            edit = SiteTrials.Edit(properties: properties, deadline: deadline)
             return true
         }
         guard isAccepted else { throw conflict }

@@ -33,11 +33,11 @@ struct AgentHost: LocalHost {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let hub: HubLink
+    let trials: SiteTrials
     let clock: ClockKeeper
     let localHub: (any LocalHubControl)?
     let logger: Logger
     let state = Observed(State())
-    let edit = Observed<SitePropertyKeeper.Edit?>(nil)
 
     var record: HostRecordFiles { HostRecordFiles(directory: configuration.dataDirectory, files: effects.files) }
     var site: SiteStore { SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger) }
@@ -49,13 +49,7 @@ struct AgentHost: LocalHost {
             time: effects.time, logger: logger)
     }
 
-    var keeper: SitePropertyKeeper {
-        SitePropertyKeeper(
-            edit: edit, address: configuration.address, effects: effects, store: site, hub: hub,
-            isMember: { try await record.settings() != nil },
-            isBusy: { await state.value.link?.report?.task?.phase.isPastGate ?? false }, logger: logger,
-            isLocallyManaged: configuration.isLocallyManaged)
-    }
+    var edit: Observed<SiteTrials.Edit?> { trials.edit }
 
     /// Reads the state of the host. Call it before anything else.
     func prepare() async throws -> HostFacts {
@@ -92,7 +86,14 @@ struct AgentHost: LocalHost {
         try await runTogether([
             { try await keepRunning("local UI", time: effects.time, logger: logger, serve) },
             { try await keepRunning("screen", time: effects.time, logger: logger, showScreen) },
-            { try await keepRunning("site properties", time: effects.time, logger: logger, keeper.run) },
+            {
+                try await keepRunning(
+                    "site properties", time: effects.time, logger: logger, LocalEditController(trials: trials).run)
+            },
+            {
+                try await keepRunning(
+                    "overlay", time: effects.time, logger: logger, OverlayController(trials: trials).run)
+            },
             { try await keepRunning("clock", time: effects.time, logger: logger, clock.run) },
             { try await keepRunning("restarts", time: effects.time, logger: logger, restartOnRequest) },
         ])
@@ -120,7 +121,7 @@ struct AgentHost: LocalHost {
                 registration.localUI = shown.localUI
                 await screen.show(registration)
             } else {
-                await screen.show(await status(), localUI: keeper.overlayFacts() + shown.localUI)
+                await screen.show(await status(), localUI: OverlayController(trials: trials).facts() + shown.localUI)
             }
             try await runTogether([
                 { try await effects.time.sleep(for: Self.screenInterval) },

@@ -93,21 +93,24 @@ struct HostRecordFiles: Sendable {
         try await files.writeDurably(memberCountPath, Array(String(count).utf8), mode: 0o600)
     }
 
-    func settings() async throws -> JSONValue? { try await json(at: settingsPath) }
+    /// Whether the host has settings, and so is a member of a cluster or is joining one.
+    func hasSettings() async throws -> Bool { try await files.exists(settingsPath) }
 
-    func nextSettings() async throws -> JSONValue? { try await json(at: nextSettingsPath) }
+    func settings() async throws -> SettingsHistory? { try await json(at: settingsPath).map(SettingsHistory.init(json:)) }
+
+    func nextSettings() async throws -> HostSettings? { try await json(at: nextSettingsPath).map(HostSettings.init(json:)) }
 
     private func json(at path: String) async throws -> JSONValue? {
         guard try await files.exists(path) else { return nil }
         return try JSONValue(parsing: try await files.read(path, limit: 8 << 20))
     }
 
-    func save(settings: JSONValue) async throws {
-        try await files.writeDurably(settingsPath, settings.encoded, mode: 0o600)
+    func save(settings: SettingsHistory) async throws {
+        try await files.writeDurably(settingsPath, settings.json.encoded, mode: 0o600)
     }
 
-    func save(nextSettings: JSONValue) async throws {
-        try await files.writeDurably(nextSettingsPath, nextSettings.encoded, mode: 0o600)
+    func save(nextSettings: HostSettings) async throws {
+        try await files.writeDurably(nextSettingsPath, nextSettings.json.encoded, mode: 0o600)
     }
 
     /// Removes the settings of a cluster that the host has left, and all other files about that cluster. The current

@@ -5,30 +5,38 @@ import CorbelAPI
 ///
 ///     {"revision": "edge-7", …, "before": {"revision": "edge-6", …}}
 struct SettingsHistory: Sendable, Hashable {
-    private(set) var last: JSONValue?
-    private var before: JSONValue?
+    private(set) var last: HostSettings?
+    private var before: HostSettings?
 
-    /// - Parameter json: An earlier value of ``json``; `nil` on a host that has had no settings.
-    init(json: JSONValue?) {
-        last = json
-        last?["before"] = nil
-        before = json?["before"]
+    init() {}
+
+    init(json: JSONValue) {
+        last = HostSettings(json: json)
+        last?.json["before"] = nil
+        before = json["before"].map(HostSettings.init(json:))
     }
 
-    var json: JSONValue? {
-        var json = last
-        json?["before"] = before
+    var json: JSONValue {
+        var json = last?.json ?? [:]
+        json["before"] = before?.json
         return json
     }
 
-    subscript(revision: String) -> JSONValue? {
-        [last, before].compactMap(\.self).first { $0["revision"]?.stringValue == revision }
+    subscript(revision: String) -> HostSettings? {
+        [last, before].compactMap(\.self).first { $0.revision == revision }
     }
 
     /// Records that the host now has these settings, whichever revision they were written for.
-    mutating func record(_ settings: JSONValue, of revision: String) {
-        if last?["revision"]?.stringValue != revision { before = last }
+    mutating func record(_ settings: HostSettings, of revision: String) {
+        if last?.revision != revision { before = last }
         last = settings
-        last?["revision"] = .string(revision)
+        last?.revision = revision
+        limit(to: settings.access)
+    }
+
+    /// Limits the access in both copies, so that no rollback brings back a removed key.
+    mutating func limit(to access: HostSettings.Access?) {
+        last?.access = access
+        before?.access = access
     }
 }

@@ -19,6 +19,8 @@ struct NodeSettings: Sendable {
     var join: JoinMaterial?
     /// Whether the kernel must be in FIPS mode.
     var requiresFIPS = false
+    /// `nil` if the host lacks the settings of its revision, and uses those of another.
+    var site: SiteTrial.Revision?
 }
 
 /// Reads a host's settings from its bootstrap Secret and the ClusterRevision, or from local copies while the cluster's
@@ -34,69 +36,64 @@ struct SettingsReader: Sendable {
         HostIdentityStore(directory: configuration.dataDirectory, files: record.files)
     }
 
-    /// Returns the settings for a state; `nil` for a host that belongs to no cluster.
-    func node(for state: HostState) async throws -> NodeSettings? {
+    /// Returns the settings for a state, and makes them the current ones; `nil` for a host that belongs to no cluster.
+    ///
+    /// - Parameter isExact: Whether to fail as `unavailable` rather than use the settings of another revision.
+    func node(for state: HostState, isExact: Bool = false) async throws -> NodeSettings? {
         let fresh = try await fetch(state)
-        var history = SettingsHistory(json: nil)
-        var copy: JSONValue?
+        var history = SettingsHistory()
+        var copy: HostSettings?
         do {
-            history = SettingsHistory(json: try await record.settings())
+            history = try await record.settings() ?? history
             copy = try await self.copy(of: state.revision, in: history)
         } catch {
             // Fresh settings replace a damaged copy.
             guard fresh != nil else { throw error }
         }
-        guard let settings = fresh ?? copy else { return nil }
+        let own = fresh?.settings ?? copy
+        guard let settings = own ?? history.last else { return nil }
+        if own == nil, isExact { throw Self.missing(state) }
         if history.last == nil { try requireOverlay(of: settings) }
         // Parse the settings first: unusable ones must not replace a copy.
-        let node = try nodeSettings(
-            settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
+        var node = try nodeSettings(settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
+        node.join = try fresh?.join.map { try JoinMaterial(json: $0) }
+        guard own != nil else { return node }
+        node.site = SiteTrial.Revision(
+            name: state.revision, shared: settings.site, own: settings.ownSite,
+            clusterNetworks: (settings.network ?? NetworkSpec()).ownNetworks)
+        var next = history
+        next.record(settings, of: state.revision)
         do {
-            try await save(settings, of: state.revision, over: history)
+            if next != history { try await record.save(settings: next) }
         } catch let error as EffectError where fresh == nil && error.code == .noSpace {
             // A full disk does not keep a host from rolling back to settings that it has a copy of.
         }
         return node
     }
 
+    private static func missing(_ state: HostState) -> HostFailure {
+        HostFailure(.unavailable, "the settings of revision \(state.revision) are not available")
+    }
+
     /// A host that was installed again may get its task before its overlay address, which a member can no longer take.
-    private func requireOverlay(of settings: JSONValue) throws {
-        guard let overlay = NetworkSpec(json: settings["network"] ?? [:]).overlay,
-            !overlay.isUsable(configuration.address)
-        else { return }
+    private func requireOverlay(of settings: HostSettings) throws {
+        guard let overlay = settings.network?.overlay, !overlay.isUsable(configuration.address) else { return }
         throw HostFailure(.unavailable, "the host has no address in the overlay \(overlay.cidr) yet")
     }
 
-    /// Returns the local copy of a revision. Copies of earlier revisions let a rollback restore exactly those
-    /// settings. A new revision uses those saved for its task, or else the host's current ones.
-    private func copy(of revision: String, in history: SettingsHistory) async throws -> JSONValue? {
+    /// Returns the local copy of a revision: one that the host has run, or the one that was saved for its task.
+    private func copy(of revision: String, in history: SettingsHistory) async throws -> HostSettings? {
         if let copy = history[revision] { return copy }
-        let next = try await record.nextSettings()
-        return next?["revision"]?.stringValue == revision ? next : history.last
-    }
-
-    private func save(_ settings: JSONValue, of revision: String, over history: SettingsHistory) async throws {
-        var next = history
-        next.record(Self.withoutKeys(settings), of: revision)
-        if next != history, let json = next.json { try await record.save(settings: json) }
-    }
-
-    /// Returns the settings without the join material, which contains keys.
-    private static func withoutKeys(_ settings: JSONValue) -> JSONValue {
-        var settings = settings
-        settings["join"] = nil
-        return settings
+        return try await record.nextSettings().flatMap { $0.revision == revision ? $0 : nil }
     }
 
     /// Saves the settings of the revision that a task leads to. A task that boots another system needs them there
     /// before the owner is reachable.
     func prepare(for state: HostState) async throws {
-        guard let fresh = try await fetch(state) else { return }
-        var next = Self.withoutKeys(fresh)
-        next["revision"] = .string(state.revision)
+        guard let next = try await fetch(state)?.settings else { return }
         let saved = try? await record.nextSettings()
         // A site that returns during a repair still has its task from before.
-        if let repaired = saved?["repair"]?.stringValue,
+        if let repaired = saved?.repair,
             ObjectName.order(ofRevision: state.revision) < ObjectName.order(ofRevision: repaired)
         {
             return
@@ -104,121 +101,95 @@ struct SettingsReader: Sendable {
         if saved != next { try await record.save(nextSettings: next) }
     }
 
-    /// Saves the settings for a repair: the host's current ones, with the values of a revision from the hub.
+    /// Saves the settings for a repair: the host's current ones, with those of a revision from the hub.
     ///
-    /// - Throws: `invalid` if the host is no member of the revision's cluster.
-    func prepare(forRepairWith revision: ClusterRevision) async throws {
-        guard let current = SettingsHistory(json: try await record.settings()).last,
-            current["cluster"]?.stringValue == revision.clusterName
-        else { throw StatusError(.invalid, "the host is no member of the cluster \(revision.clusterName)") }
-        var next = Self.settings(revision, over: current)
-        next["revision"] = .string(revision.name)
-        next["repair"] = .string(revision.name)
+    /// - Parameter secret: The hub's Secret with the secret values of the cluster's settings.
+    /// - Throws: `invalid` if the host is no member of the revision's cluster, or the Secret lacks a value.
+    func prepare(forRepairWith revision: ClusterRevision, secret: Secret? = nil) async throws {
+        guard let current = try await record.settings()?.last, current.cluster == revision.clusterName else {
+            throw StatusError(.invalid, "the host is no member of the cluster \(revision.clusterName)")
+        }
+        guard var next = current.updated(to: revision, of: configuration.name, secret: secret) else {
+            throw StatusError(.invalid, "the hub lacks the user data or the proxy's credentials of \(revision.name)")
+        }
+        next.repair = revision.name
+        // Without an API server, the host has not heard of the spec's access since.
+        var access = HostSettings.Access()
+        access.sshAuthorizedKeys = next.sshAuthorizedKeys
+        access.userData = next.userData ?? [:]
+        next.access = access
         try await record.save(nextSettings: next)
     }
 
     /// Returns the stages of a state without making its settings the current ones; none for a host without a cluster.
     func stages(for state: HostState) async throws -> StageDocuments {
         if state.kubernetesVersion.isEmpty { return StageDocuments() }
-        if let fresh = try await fetch(state) { return Self.stages(in: fresh) }
-        if let next = try await record.nextSettings(), next["revision"]?.stringValue == state.revision {
-            return Self.stages(in: next)
-        }
-        guard let copy = SettingsHistory(json: try await record.settings())[state.revision] else {
-            throw HostFailure(.unavailable, "the settings of revision \(state.revision) are not available")
-        }
+        if let fresh = try await fetch(state) { return Self.stages(in: fresh.settings) }
+        let history = try await record.settings() ?? SettingsHistory()
+        guard let copy = try await copy(of: state.revision, in: history) else { throw Self.missing(state) }
         return Self.stages(in: copy)
     }
 
-    private static func stages(in settings: JSONValue) -> StageDocuments {
+    private static func stages(in settings: HostSettings) -> StageDocuments {
         StageDocuments(
-            profile: settings["osValues", "stages"], userData: settings["userData"],
-            persistentPaths: settings[path: ["osValues"] + PersistentPaths.valuePath]?.stringList ?? [])
+            profile: settings.osValues["stages"], userData: settings.userData,
+            persistentPaths: settings.osValues[path: PersistentPaths.valuePath]?.stringList ?? [],
+            accessLimit: settings.access?.userData)
     }
 
     /// Returns the settings that the host last had, for its stages and for a reset: their `hostCA` is empty.
     func lastNode() async throws -> NodeSettings? {
-        guard let json = try await record.settings() else { return nil }
-        let version = json["kubernetesVersion"]?.stringValue ?? ""
-        return try nodeSettings(json, kubernetesVersion: version, hostCA: "")
+        guard let last = try await record.settings()?.last else { return nil }
+        return try nodeSettings(last, kubernetesVersion: last.kubernetesVersion, hostCA: "")
     }
 
-    /// The settings that change without a new revision.
-    private static let userDataKeys = ["userData", "sshAuthorizedKeys"]
-
-    private static func userData(in settings: JSONValue) -> JSONValue {
-        .object((settings.objectValue ?? [:]).compactMapValues { userDataKeys.contains($0) ? $1 : nil })
-    }
-
-    /// Returns the user data and SSH keys that the host last had; `nil` if it belongs to no cluster.
-    func savedUserData() async throws -> JSONValue? { try await record.settings().map(Self.userData) }
-
-    /// Returns the current user data and SSH keys; `nil` if the host has no cluster, or cannot read them.
-    func fetchUserData() async throws -> JSONValue? {
-        guard let cluster = try await record.settings()?["cluster"]?.stringValue, let owner = await owner() else {
-            return nil
-        }
-        let name = ObjectName.bootstrapSecret(ObjectName.machine(configuration.name, of: cluster))
+    /// Returns the access that the cluster's spec gives now; `nil` if the host has no cluster, or cannot read it.
+    func fetchAccess() async throws -> HostSettings.Access? {
+        guard let cluster = try await record.settings()?.last?.cluster, let owner = await owner() else { return nil }
         do {
-            let secret = try await owner.client.get(Secret.key(namespace: owner.namespace, name: name))
-            return Self.userData(in: try Self.settings(in: Secret(secret)))
+            return try await bootstrap(of: cluster, from: owner.client, in: owner.namespace).settings.access
         } catch let error as StatusError where error.isTransient || error.reason == .notFound {
             return nil
         }
     }
 
-    /// Saves the result of ``fetchUserData()`` in all local copies, so that no rollback brings back a removed key.
-    func save(userData: JSONValue) async throws {
-        func update(_ settings: inout JSONValue) {
-            for key in Self.userDataKeys { settings[key] = userData[key] }
-            guard var before = settings["before"] else { return }
-            update(&before)
-            settings["before"] = before
-        }
+    /// Saves the result of ``fetchAccess()`` in all local copies.
+    func save(access: HostSettings.Access) async throws {
         if var next = try? await record.nextSettings() {
-            update(&next)
+            next.access = access
             try await record.save(nextSettings: next)
         }
-        guard var settings = try await record.settings() else { return }
-        update(&settings)
-        try await record.save(settings: settings)
+        guard var history = try await record.settings() else { return }
+        history.limit(to: access)
+        try await record.save(settings: history)
     }
 
-    /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used.
-    private func fetch(_ state: HostState) async throws -> JSONValue? {
+    /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used. The
+    /// material for joining contains keys, so it is never saved.
+    private func fetch(_ state: HostState) async throws -> (settings: HostSettings, join: JSONValue?)? {
         guard let owner = await owner() else { return nil }
         do {
             let key = ClusterRevision.key(namespace: owner.namespace, name: state.revision)
             let revision = ClusterRevision(try await owner.client.get(key))
             try owner.revisionKey?.check(revision, as: key)
-            let machine = ObjectName.machine(configuration.name, of: revision.clusterName)
-            let name = ObjectName.bootstrapSecret(machine)
-            let secret = try await owner.client.get(Secret.key(namespace: owner.namespace, name: name))
-            return Self.settings(revision, over: try Self.settings(in: Secret(secret)))
+            let (base, secret) = try await bootstrap(of: revision.clusterName, from: owner.client, in: owner.namespace)
+            return base.updated(to: revision, of: configuration.name, secret: secret).map {
+                ($0, secret.document("join"))
+            }
         } catch let error as StatusError where error.isTransient || error.reason == .notFound {
             return nil
         }
     }
 
-    private static func settings(in secret: Secret) throws -> JSONValue {
-        guard let bytes = secret.encodedData["value"].flatMap(Base64.decode) else {
-            throw StatusError(.invalid, "the bootstrap Secret \(secret.name) has no entry `value` in base64")
+    private func bootstrap(
+        of cluster: String, from client: any ResourceClient, in namespace: String
+    ) async throws -> (settings: HostSettings, secret: Secret) {
+        let name = ObjectName.bootstrapSecret(ObjectName.machine(configuration.name, of: cluster))
+        let secret = Secret(try await client.get(Secret.key(namespace: namespace, name: name)))
+        guard let settings = HostSettings(in: secret) else {
+            throw StatusError(.invalid, "the bootstrap Secret \(name) has no entry `value` with JSON in base64")
         }
-        var settings = try JSONValue(parsing: bytes)
-        for entry in ["join", "userData"] {
-            settings[entry] = try secret.encodedData[entry].flatMap(Base64.decode).map { try JSONValue(parsing: $0) }
-        }
-        return settings
-    }
-
-    private static func settings(_ revision: ClusterRevision, over base: JSONValue) -> JSONValue {
-        var settings = base
-        // Copy the raw value: the typed field would read an unknown distribution as the default.
-        settings["distribution"] = revision.json[path: ClusterRevision.fields.distribution.path]
-        settings["kubernetesVersion"] = .string(revision.kubernetesVersion)
-        settings["values"] = revision.kubernetesValues
-        settings["osValues"] = revision.osValues
-        return settings
+        return (settings, secret)
     }
 
     /// Returns the CA that signs the certificates of all hosts; empty on a host that has not registered.
@@ -234,27 +205,24 @@ struct SettingsReader: Sendable {
     }
 
     private func nodeSettings(
-        _ json: JSONValue, kubernetesVersion: String, hostCA: String
+        _ settings: HostSettings, kubernetesVersion: String, hostCA: String
     ) throws -> NodeSettings {
-        let name = json["distribution"]?.stringValue ?? ""
-        guard let distribution = Distributions.named(name) else {
-            throw HostFailure(.invalid, "this agent does not know the distribution \"\(name)\"")
+        guard let distribution = Distributions.named(settings.distribution) else {
+            throw HostFailure(.invalid, "this agent does not know the distribution \"\(settings.distribution)\"")
         }
-        let network = NetworkSpec(json: json["network"] ?? [:])
+        let network = settings.network ?? NetworkSpec()
         let endpoint = network.controlPlaneEndpoint ?? APIEndpoint()
         let specification = NodeSpecification(
-            clusterName: json["cluster"]?.stringValue ?? "", nodeName: configuration.name,
-            address: configuration.address,
-            role: json["role"]?.stringValue.flatMap(HostPool.Role.init) ?? .worker,
-            kubernetesVersion: kubernetesVersion,
+            clusterName: settings.cluster, nodeName: configuration.name, address: configuration.address,
+            role: settings.role ?? .worker, kubernetesVersion: kubernetesVersion,
             endpointHost: endpoint.host ?? "127.0.0.1", endpointPort: endpoint.port,
             balancerPort: configuration.balancerPort, podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR,
-            labels: json["labels"]?.stringMap ?? [:], taints: json["taints"]?.arrayValue,
-            hostCA: hostCA, values: json["values"] ?? .object([:]))
+            labels: settings.labels, taints: settings.taints, hostCA: hostCA, values: settings.values)
+        // One entry may have several lines.
+        let allowed = settings.access.map { $0.sshAuthorizedKeys.flatMap(SSHKey.lines) }
+        let keys = settings.sshAuthorizedKeys.flatMap(SSHKey.lines).filter { allowed?.contains($0) ?? true }
         return NodeSettings(
-            distribution: distribution, specification: specification,
-            isFirst: json["mode"].flatMap(HostConfig.Mode.decodeField) == .initialize,
-            administratorKeys: json["sshAuthorizedKeys"]?.stringList ?? [], stages: Self.stages(in: json),
-            join: try json["join"].map { try JoinMaterial(json: $0) }, requiresFIPS: json["fips"] == true)
+            distribution: distribution, specification: specification, isFirst: settings.mode == .initialize,
+            administratorKeys: keys, stages: Self.stages(in: settings), requiresFIPS: settings.isFIPS)
     }
 }

@@ -56,7 +56,7 @@ struct SiteHandover: Sendable {
     }
 
     /// The host stays out of the election while `body` runs and, if it succeeds, for `duration` after it.
-    private func handOver<Value: Sendable>(
+    func handOver<Value: Sendable>(
         stayingOutFor duration: Duration, then body: @Sendable () async throws -> Value
     ) async throws -> Value {
         // The only control-plane host has no successor, and serves the endpoint for as long as it can.

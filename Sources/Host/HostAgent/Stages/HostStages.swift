@@ -47,7 +47,11 @@ public struct HostStages: Sendable {
     /// Runs a stage of the documents that the system was started with, and records the outcome for the host's health.
     public func runAsStarted(_ stage: StageName) async throws {
         try await recording(stage) {
-            let cluster = try await boot.documents().sources
+            var documents = try await boot.documents()
+            // If the settings are damaged, the agent removes the access once it has fetched them again.
+            let settings = try? await HostRecordFiles(directory: boot.dataDirectory, files: files).settings()
+            documents.accessLimit = settings?.last?.access?.userData
+            let cluster = documents.sources
             // The host's own install stages run only in the installer, which knows no cluster.
             let own = stage == .afterInstallChroot && !cluster.isEmpty ? [] : try await ownSources()
             try await run(stage, from: own + cluster)

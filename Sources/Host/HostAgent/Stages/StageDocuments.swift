@@ -9,12 +9,14 @@ struct StageDocuments: Sendable, Hashable {
     var userData: JSONValue?
     /// The `pack.persistentPaths` of all layers.
     var persistentPaths: [String] = []
+    /// The user data of the cluster's spec, which limits the access that `userData` gives. Slots do not store it.
+    var accessLimit: JSONValue?
 
     /// The documents in the order in which they run, so that the user data takes precedence.
     var sources: [StageSource] {
         [
             profile.map { StageSource(origin: .profile, document: ["stages": $0]) },
-            userData.map { StageSource(origin: .cluster, document: $0) },
+            userData.map { StageSource(origin: .cluster, document: $0, accessLimit: accessLimit) },
         ].compactMap(\.self)
     }
 

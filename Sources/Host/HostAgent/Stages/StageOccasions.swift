@@ -81,6 +81,11 @@ struct StageOccasions: Sendable {
         }
     }
 
+    /// Does the second half of ``reconcile(_:administratorKeys:)``.
+    func reconcileAccess(_ documents: StageDocuments, administratorKeys: [String]) async throws {
+        try await reconcileAccess(stages.ownSources() + documents.sources, administratorKeys)
+    }
+
     private func reconcileAccess(_ sources: [StageSource], _ administratorKeys: [String]) async throws {
         let plans = try sources.flatMap { try $0.allPlans() } + [StagePlan(administratorKeys: administratorKeys)]
         try await AccessReconciler(files: effects.files, commands: effects.commands, logger: logger).reconcile(plans)
@@ -142,7 +147,9 @@ struct StageOccasions: Sendable {
             if let failure { throw HostFailure(.stageFailed, failure) }
             return false
         }
-        let sources = documents.sources
+        var limited = documents
+        limited.accessLimit = all.accessLimit
+        let sources = limited.sources
         if !isProposed {
             for stage in [StageName.beforeInstall, .afterInstallChroot, .afterInstall] {
                 try await stages.run(stage, from: sources)

@@ -18,6 +18,8 @@ struct StageSource: Sendable, Hashable {
 
     let origin: Origin
     let document: JSONValue
+    /// A later version of the document. Access that it no longer gives is left out.
+    var accessLimit: JSONValue?
 
     /// The document without `stages`.
     var cloudInitKeys: JSONValue {
@@ -27,24 +29,35 @@ struct StageSource: Sendable, Hashable {
     }
 
     /// Returns the steps of cloud-init's keys.
-    func cloudInit() throws -> UserData { try parsing { try UserData(cloudInitKeys) } }
+    func cloudInit() throws -> (perInstance: StagePlan, perBoot: StagePlan) {
+        let keys = try parsing { try UserData(cloudInitKeys) }
+        return (try limited(keys.perInstance), try limited(keys.perBoot))
+    }
 
     /// Returns the steps under one key of `stages`, such as `boot.before`.
     func plan(under key: String) throws -> StagePlan {
         guard let steps = document["stages", key] else { return StagePlan() }
         let part: JSONValue = ["stages": .object([key: steps])]
         // Unlike user data, a profile is not secret, so errors may repeat what its commands print.
-        return try parsing { origin == .profile ? try StagePlan.parse(part) : try UserData(part).perBoot }
+        return try limited(try parsing { origin == .profile ? try StagePlan.parse(part) : try UserData(part).perBoot })
     }
 
-    func allPlans() throws -> [StagePlan] {
+    func allPlans() throws -> [StagePlan] { try plans(of: document).map(limited) }
+
+    private func plans(of document: JSONValue) throws -> [StagePlan] {
         try parsing { try UserData(StagePlan.withoutUnknownStages(document)).plans }
+    }
+
+    private func limited(_ plan: StagePlan) throws -> StagePlan {
+        // A document for a later release must not break the stages of a revision that this one runs.
+        guard let accessLimit, accessLimit != document, let later = try? plans(of: accessLimit) else { return plan }
+        return plan.limitingAccess(to: later)
     }
 
     /// Whether there is anything to do in a stage. An invalid document counts, so that its error is reported.
     func hasSteps(in stage: StageName) -> Bool {
         guard let keys = try? cloudInit(), let plans = try? stage.keys.map(plan(under:)) else { return true }
-        return (keys.plans + plans).contains { !$0.steps(for: stage).isEmpty }
+        return ([keys.perInstance, keys.perBoot] + plans).contains { !$0.steps(for: stage).isEmpty }
     }
 
     /// Parses a part of the document. It was validated before, but perhaps by another release.

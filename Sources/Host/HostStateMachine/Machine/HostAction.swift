@@ -62,8 +62,10 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         case confirmQuorum
         case reboot
         /// Activates the state's Kubernetes image, renders the files derived from its revision and the booted slot,
-        /// and makes the running services use them.
+        /// and makes the running services use them. A task first tries the revision's site properties.
         case applyConfiguration(HostState, at: ConfigurationOccasion)
+        /// Fetches the site properties with this ID from the hub, and tries them. For a host without a cluster.
+        case applySite(String)
         /// Restarts these services in order, or the distribution's node service if the list is empty.
         case restartServices([String])
         case runSteps(HostProcedure)

@@ -12,6 +12,8 @@ public struct HostFailure: Error, Sendable, Hashable {
         case commandFailed
         /// A step of the user's stages has failed.
         case stageFailed
+        /// New site properties were refused, or undone after their trial.
+        case siteFailed
         case io
         /// The request is invalid. Retrying would not help.
         case invalid
@@ -29,6 +31,7 @@ public struct HostFailure: Error, Sendable, Hashable {
             case .unavailable: .unavailable
             case .commandFailed: .commandFailed
             case .stageFailed: .stageFailed
+            case .siteFailed: .sitePropertiesFailed
             case .io: .io
             case .invalid: .invalid
             case .notFound: .notFound
@@ -39,7 +42,7 @@ public struct HostFailure: Error, Sendable, Hashable {
         var isTransient: Bool {
             switch self {
             case .network, .timeout, .unavailable, .commandFailed, .io, .digestMismatch: true
-            case .noSpace, .stageFailed, .invalid, .notFound, .cancelled: false
+            case .noSpace, .stageFailed, .siteFailed, .invalid, .notFound, .cancelled: false
             }
         }
 
@@ -48,7 +51,7 @@ public struct HostFailure: Error, Sendable, Hashable {
         var cause: HostTaskStatus.Cause {
             switch self {
             case .network, .unavailable, .notFound, .invalid, .cancelled: .cluster
-            case .noSpace, .digestMismatch, .timeout, .commandFailed, .stageFailed, .io: .host
+            case .noSpace, .digestMismatch, .timeout, .commandFailed, .stageFailed, .siteFailed, .io: .host
             }
         }
     }

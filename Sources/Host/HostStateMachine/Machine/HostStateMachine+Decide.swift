@@ -59,6 +59,7 @@ extension HostStateMachine {
         case .rebooting: selectKubernetes(progress) + reboot(into: progress.newSlot)
         case .rebootingBack: quorumCheck + [.reboot]
         case .applying: apply(progress)
+        case .configuring where progress.task.isStandalone: [.applySite(progress.task.parameters.site ?? "")]
         case .configuring:
             // A plain reboot starts with this step, so the quorum is checked before anything changes.
             (progress.isPlainReboot ? quorumCheck : [])

@@ -244,6 +244,8 @@ extension HostStateMachine {
         case .renewCertificates:
             record.running == nil
                 ? "spec.task.type: there are no Kubernetes certificates to renew" : nil
+        case .reloadConfiguration where task.isStandalone:
+            task.parameters.site == nil ? missing("parameters.site", nil) : nil
         case .reloadConfiguration, .restartServices, .reboot: missing("target.revision", task.target?.revision)
         }
     }
@@ -272,8 +274,8 @@ extension TaskProgress {
     /// retried automatically.
     var blamesImage: Bool {
         if task.type == .bootstrap, reason == .commandFailed { return false }
-        // The user corrects the stage, and keeps the image.
-        if reason == .stageFailed { return false }
+        // The user corrects the stage or the properties, and keeps the image.
+        if reason == .stageFailed || reason == .sitePropertiesFailed { return false }
         let diskFailures: [HostTaskStatus.Reason?] = [
             .noSpace, .bootLoaderCannotWrite,
             .bootVariablesNotWritable,

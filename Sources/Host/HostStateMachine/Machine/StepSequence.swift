@@ -20,7 +20,8 @@ import CorbelAPI
 ///                             | configuring rebooting validating    | rebootingBack settling
 ///     RestartServices         | prepared configuring restarting     | configuringBack restartingBack
 ///                             | validating                          | settling
-///     ReloadConfiguration     | prepared configuring                | configuringBack
+///     ReloadConfiguration     | prepared configuring validating     | configuringBack settling
+///       standalone            | prepared configuring                |
 ///     RenewCertificates       | prepared applying validating        |
 ///     datastore tasks         | prepared applying                   |
 ///     Reset                   | prepared applying [rebooting]       |
@@ -70,7 +71,8 @@ struct StepSequence {
         case .upgradeKubernetes: return snapshot + [.applying, .configuring, .validating]
         case .reboot: return upgrade + [.configuring, .rebooting, .validating]
         case .restartServices: return [.configuring, .restarting, .validating]
-        case .reloadConfiguration: return [.configuring]
+        // The trial of site properties validates and undoes them itself.
+        case .reloadConfiguration: return progress.task.isStandalone ? [.configuring] : [.configuring, .validating]
         case .renewCertificates: return [.applying, .validating]
         // Only a reboot removes the links, rules and BPF programs of every pod network. A restore keeps its network.
         case .reset where progress.wasBootstrapped && progress.task.parameters.restore == nil:
@@ -91,9 +93,11 @@ struct StepSequence {
                 + testingHub
         case .upgradeKubernetes: [.undoing] + configuringBack + settling
         case .repave: (progress.changesKubernetesImage ? undoing : []) + configuringBack + settling
+        // Site properties fail before the reboot.
+        case .reboot where progress.reason == .sitePropertiesFailed: undoing + configuringBack + settling
         case .reboot: undoing + configuringBack + [.rebootingBack] + settling
         case .restartServices: configuringBack + [.restartingBack] + settling
-        case .reloadConfiguration: configuringBack
+        case .reloadConfiguration: progress.task.isStandalone ? [] : configuringBack + settling
         case .renewCertificates, .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore, .reset: []
         }
     }

@@ -1,9 +1,13 @@
 public import CorbelAPI
 
-/// What a host stores about the site properties from its hub and its local UI.
+/// What a host stores about the site properties from its hub, its cluster's revisions and its local UI.
 public struct SiteRecord: Sendable, Hashable {
     /// The last assignment with which the host has reached the hub. Every boot starts with it.
     public var confirmed = SiteAssignment()
+    /// The assignment that a revision has replaced, to which its task rolls back.
+    public var previous: SiteAssignment?
+    /// The assignment that the host had when it last joined a cluster.
+    public var joinedWith = SiteAssignment()
     /// The assignment that may be in effect instead, until it is confirmed or undone.
     public var trial: SiteAssignment?
     /// The outcome of the last assignment. During a trial, it is the one that an interruption would have.
@@ -19,6 +23,8 @@ public struct SiteRecord: Sendable, Hashable {
 
     public init(json: JSONValue) {
         confirmed = SiteAssignment(json: json["confirmed"] ?? [:])
+        previous = json["previous"].map { SiteAssignment(json: $0) }
+        joinedWith = SiteAssignment(json: json["joinedWith"] ?? [:])
         trial = json["trial"].map { SiteAssignment(json: $0) }
         outcome = SiteOutcome(json: json["outcome"] ?? [:])
         isLocal = json["isLocal"]?.boolValue ?? false
@@ -26,18 +32,21 @@ public struct SiteRecord: Sendable, Hashable {
         address = json["address"]?.stringValue
     }
 
-    /// The outcome for the hub, which names the properties that the local UI has replaced.
-    public var report: SiteOutcome {
-        let replaced = (confirmed.local.json.objectValue ?? [:]).map { $0.key }.sorted().joined(separator: ", ")
-        guard outcome.result == .applied, !replaced.isEmpty else { return outcome }
-        var report = outcome
-        report.message = "the local UI has set \(replaced); each applies until it gets a new value at the hub"
+    /// Returns what the hub has to know.
+    public func report(isMember: Bool) -> SiteReport {
+        let assignment = isMember ? joinedWith : confirmed
+        var report = SiteReport()
+        report.id = assignment.properties.isEmpty && assignment.overlay == nil ? "" : assignment.id
+        report.isMember = isMember
+        report.local = (confirmed.local.json.objectValue ?? [:]).map { $0.key }.sorted()
         return report
     }
 
     public var json: JSONValue {
         var json: JSONValue = ["confirmed": confirmed.json, "outcome": outcome.json, "localOutcome": localOutcome.json]
         json["isLocal"] = .bool(isLocal)
+        json["previous"] = previous?.json
+        json["joinedWith"] = joinedWith.json
         json["trial"] = trial?.json
         json["address"] = address.map { .string($0) }
         return json

@@ -1,8 +1,10 @@
 public import CorbelAPI
 
 /// Decides how a host applies site properties: it tries them, keeps them if it still reaches the hub, and otherwise
-/// returns to the previous ones. An assignment is tried once. A change in the local UI is kept if its user
-/// confirms it instead.
+/// returns to the previous ones. A change in the local UI is kept if its user confirms it instead.
+///
+/// Every other trial is a part of a task. The properties that a revision has replaced stay in the record, because the
+/// task may still fail its validation.
 public struct SiteTrial: Sendable {
     /// How long the host may take to reach the hub. A switch may block a port for 30 seconds, and DHCP comes after it.
     public static let timeout = Duration.seconds(90)
@@ -17,12 +19,36 @@ public struct SiteTrial: Sendable {
     public enum Event: Sendable {
         /// The agent has started, perhaps after a crash.
         case started
-        case assigned(SiteAssignment, isMember: Bool)
+        /// A task of a host without a cluster.
+        case assigned(SiteAssignment)
+        /// A task applies a revision, or rolls back to it.
+        case revised(Revision, requiresHub: Bool)
+        /// The host runs this revision without a task that applies it. That completes an interrupted rollback.
+        case resumed(revision: String)
         /// A user of the local UI has replaced the local properties.
         case edited(SiteProperties, isMember: Bool)
         /// The change of a trial could not be made, or its user has withdrawn it.
         case failed(String)
         case probed(Probe)
+    }
+
+    /// The site properties of a revision, for one host.
+    public struct Revision: Sendable, Hashable {
+        public var name: String
+        public var shared: SiteProperties
+        /// `nil` for those that the host has joined with.
+        public var own: SiteProperties?
+        /// The addresses that need no proxy.
+        public var clusterNetworks: [String]
+        /// Whether the host joins the cluster. It then keeps its own properties.
+        public var isJoining = false
+
+        public init(name: String, shared: SiteProperties, own: SiteProperties?, clusterNetworks: [String]) {
+            self.name = name
+            self.shared = shared
+            self.own = own
+            self.clusterNetworks = clusterNetworks
+        }
     }
 
     /// What a host observes during a trial.
@@ -67,6 +93,8 @@ public struct SiteTrial: Sendable {
     private let address: String
     private var deadline = Duration.zero
     private var successes = 0
+    /// Whether the trial fails unless the host reaches the hub.
+    private var requiresHub = true
 
     /// - Parameter address: The address that the agent runs with.
     public init(_ record: SiteRecord, own: SiteProperties, address: String) {
@@ -79,8 +107,10 @@ public struct SiteTrial: Sendable {
     public mutating func handle(_ event: Event, now: Duration) -> [Action] {
         switch (event, record.trial) {
         case (.started, let trial?): undo(trial, because: Self.interruption)
-        case (.assigned(let assignment, let isMember), nil) where assignment.id != record.outcome.id:
-            start(assignment.succeeding(record.confirmed), isLocal: false, isMember: isMember, now: now)
+        case (.assigned(let assignment), nil):
+            start(assignment.succeeding(record.confirmed), isLocal: false, isMember: false, now: now)
+        case (.revised(let revision, let requiresHub), nil): apply(revision, requiresHub: requiresHub, now: now)
+        case (.resumed(let name), nil): rollBack(to: name) ?? []
         case (.edited(let local, let isMember), nil):
             start(assignment(with: local), isLocal: true, isMember: isMember, now: now)
         case (.failed(let reason), let trial?): undo(trial, because: reason)
@@ -88,6 +118,56 @@ public struct SiteTrial: Sendable {
         case (.probed(let probe), let trial?): judge(probe, of: trial, now: now)
         default: []
         }
+    }
+
+    /// Whether applying a revision starts a trial that changes how the host reaches the hub.
+    public func changesRoute(by revision: Revision) -> Bool {
+        guard ![record.confirmed.id, record.previous?.id].contains(revision.name) else { return false }
+        return changesRoute(to: assignment(of: revision))
+    }
+
+    /// Whether applying a revision, or returning to it, changes network interfaces.
+    public func changesInterfaces(by revision: Revision) -> Bool {
+        guard revision.name != record.confirmed.id else { return false }
+        return assignment(of: revision).laid(over: own).interfaces != record.confirmed.laid(over: own).interfaces
+    }
+
+    private func changesRoute(to assignment: SiteAssignment) -> Bool {
+        var (old, new) = (record.confirmed.laidForHub(over: own), assignment.laidForHub(over: own))
+        (old.ntpServers, new.ntpServers) = ([], [])
+        return old != new
+    }
+
+    private func assignment(of revision: Revision) -> SiteAssignment {
+        var assignment = record.confirmed
+        assignment.id = revision.name
+        assignment.shared = revision.shared
+        assignment.clusterNetworks = revision.clusterNetworks
+        if !revision.isJoining { assignment.own = revision.own ?? record.joinedWith.own }
+        return assignment.succeeding(record.confirmed)
+    }
+
+    private mutating func apply(_ revision: Revision, requiresHub: Bool, now: Duration) -> [Action] {
+        record.isLocal = false
+        // A cluster that was created again has revisions of the same names.
+        if revision.name == record.confirmed.id, !revision.isJoining || revision.shared == record.confirmed.shared {
+            // This is the rollback after a failed trial, or a step that is repeated.
+            return record.outcome.result == .applied ? [] : [conclude(.applied, "")]
+        }
+        if !revision.isJoining, let actions = rollBack(to: revision.name) { return actions }
+        if revision.isJoining { record.joinedWith = record.confirmed }
+        let assignment = assignment(of: revision)
+        let isTested = requiresHub && changesRoute(to: assignment)
+        defer { self.requiresHub = isTested }
+        return start(assignment, isLocal: false, isMember: true, now: now)
+    }
+
+    /// Returns to the previous properties, which need no trial; `nil` unless they are those of the revision.
+    private mutating func rollBack(to revision: String) -> [Action]? {
+        guard let previous = record.previous, previous.id == revision else { return nil }
+        let change = SiteChange(from: record.confirmed, to: previous, over: own)
+        (record.confirmed, record.previous, record.isLocal) = (previous, nil, false)
+        return change.isEmpty ? [conclude(.applied, "")] : [.undo(change), conclude(.applied, ""), reconnection]
     }
 
     private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
@@ -100,22 +180,22 @@ public struct SiteTrial: Sendable {
 
     private mutating func start(_ assignment: SiteAssignment, isLocal: Bool, isMember: Bool, now: Duration) -> [Action]
     {
-        record.isLocal = isLocal
+        (record.isLocal, requiresHub) = (isLocal, true)
         let properties = assignment.laid(over: own)
         if let problem = properties.problems(at: "site", allowsCredentials: true).first {
-            return [conclude(assignment, .refused, problem.description)]
+            return [conclude(.refused, problem.description)]
         }
         if isMember, let address = IPAddress(address), !properties.mayKeep(address) {
-            return [conclude(assignment, .refused, SiteProperties.fixedAddressRule(for: self.address))]
+            return [conclude(.refused, SiteProperties.fixedAddressRule(for: self.address))]
         }
         if let refusal = refusal(of: assignment.overlay, isMember: isMember) {
-            return [conclude(assignment, .refused, refusal)]
+            return [conclude(.refused, refusal)]
         }
         let change = SiteChange(from: record.confirmed, to: assignment, over: own)
         if change.isEmpty { return confirm(assignment) }
         record.trial = assignment
         (deadline, successes) = (now + (isLocal ? Self.confirmationTimeout : Self.timeout), 0)
-        let interruption = conclude(assignment, .rolledBack, Self.interruption)
+        let interruption = conclude(.rolledBack, Self.interruption)
         return [interruption, .apply(change), isLocal ? .awaitConfirmation : .probe(assignment.laidForHub(over: own))]
     }
 
@@ -169,6 +249,7 @@ public struct SiteTrial: Sendable {
         }
         if let overlay = record.trial?.overlay, let reason = Self.problem(of: overlay, in: probe) { return reason }
         if probe.isMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
+        guard requiresHub else { return nil }
         return probe.hubFailure.map { "the host did not reach the hub within \(Self.timeout.goNotation): \($0)" }
     }
 
@@ -184,8 +265,7 @@ public struct SiteTrial: Sendable {
         probe.addresses.values.joined().contains { $0 == IPAddress(address) }
     }
 
-    /// Whether a member lacks its address, and no DHCP server can return it. No disruption budget covers a trial, so
-    /// the cluster must not be without the host until the timeout.
+    /// Whether a member lacks its address, and no DHCP server can return it. Waiting would not help.
     private func hasLostAddress(_ probe: Probe, with properties: SiteProperties) -> Bool {
         let interfaces = properties.interfacesAndLinks
         return probe.isMember && !hasAddress(probe) && !interfaces.isEmpty && !interfaces.contains { $0.usesDHCP }
@@ -200,22 +280,21 @@ public struct SiteTrial: Sendable {
     }
 
     private mutating func confirm(_ assignment: SiteAssignment) -> [Action] {
+        let needsConnection = record.trial != nil || changesRoute(to: assignment)
+        record.previous = record.isLocal ? nil : record.confirmed
         (record.confirmed, record.trial) = (assignment, nil)
-        return [conclude(assignment, .applied, ""), reconnection]
+        return [conclude(.applied, "")] + (needsConnection ? [reconnection] : [])
     }
 
     private mutating func undo(_ trial: SiteAssignment, because reason: String) -> [Action] {
         record.trial = nil
         let change = SiteChange(from: trial, to: record.confirmed, over: own)
         // The connections from before the trial may have broken unnoticed.
-        return [.undo(change), conclude(trial, .rolledBack, reason), reconnection]
+        return [.undo(change), conclude(.rolledBack, reason), reconnection]
     }
 
-    private mutating func conclude(
-        _ assignment: SiteAssignment, _ result: SiteOutcome.Result, _ message: String
-    ) -> Action {
+    private mutating func conclude(_ result: SiteOutcome.Result, _ message: String) -> Action {
         let outcome = SiteOutcome {
-            $0.id = assignment.id
             $0.result = result
             $0.message = message
         }

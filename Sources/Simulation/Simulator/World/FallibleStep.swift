@@ -18,7 +18,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         case .setBootVariables: self = .variables
         case .commit: self = .commit
         case .reboot: self = .reboot
-        case .applyConfiguration: self = .configuration
+        case .applyConfiguration, .applySite: self = .configuration
         case .restartServices: self = .restart
         case .runSteps(.bootstrap): self = .bootstrap
         case .runSteps(.upgradeKubernetes): self = .upgrade

@@ -65,7 +65,7 @@ extension SimulatedWorld {
         case .prepareKubernetes: configuration.durations[.write, of: machines[host].name].range
         case .runStages: .milliseconds(2)...(.milliseconds(50))
         case .reboot: Self.shutdown
-        case .applyConfiguration: .milliseconds(100)...(.seconds(2))
+        case .applyConfiguration, .applySite: .milliseconds(100)...(.seconds(2))
         case .restartServices: .seconds(1)...(.seconds(3))
         case .runSteps: configuration.durations[.upgrade, of: machines[host].name].range
         case .confirmQuorum, .removeDatastoreMember, .moveDatastoreLeader: .milliseconds(100)...(.seconds(1))

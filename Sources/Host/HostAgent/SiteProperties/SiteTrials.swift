@@ -4,9 +4,8 @@ import HostStateMachine
 import Logging
 import ResourceClient
 
-/// Gets the host's site properties from the hub and the local UI, performs the actions of ``SiteTrial``, and reports
-/// the outcome.
-struct SitePropertyKeeper: Sendable {
+/// Performs the actions of ``SiteTrial``, one trial at a time: for the host's tasks, and for its local UI.
+struct SiteTrials: Sendable {
     /// A change in the local UI, from its request to the end of its trial.
     struct Edit: Sendable {
         let properties: SiteProperties
@@ -18,97 +17,107 @@ struct SitePropertyKeeper: Sendable {
         var keeps: Bool?
     }
 
-    let edit: Observed<Edit?>
-    let address: String
+    let edit = Observed<Edit?>(nil)
+    /// Counts the changes of the record.
+    let changes = Observed(0)
+    let configuration: AgentConfiguration
     let effects: HostEffects
-    let store: SiteStore
     let hub: HubLink
-    /// Returns whether the host is a member of a cluster.
-    let isMember: @Sendable () async throws -> Bool
-    /// Returns whether a task is disrupting the host. A trial would make its steps or its health checks fail.
-    let isBusy: @Sendable () async -> Bool
     let logger: Logger
-    var isLocallyManaged = false
+    private let lock = AsyncSemaphore(width: 1)
 
+    init(configuration: AgentConfiguration, effects: HostEffects, hub: HubLink, logger: Logger) {
+        self.configuration = configuration
+        self.effects = effects
+        self.hub = hub
+        self.logger = logger
+    }
+
+    var store: SiteStore { SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger) }
+    private var address: String { configuration.address }
     private var overlayLink: OverlayLink { OverlayLink(files: effects.files, commands: effects.commands) }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
+    /// Whether the host is a member of a cluster, or is joining one.
+    func isMember() async throws -> Bool {
+        try await HostRecordFiles(directory: configuration.dataDirectory, files: effects.files).hasSettings()
+    }
+
+    /// Returns what the hub has to know.
+    func report() async throws -> SiteReport { await store.record().report(isMember: try await isMember()) }
+
+    // MARK: Tasks
+
+    /// Fetches the properties of a host without a cluster from the hub, and tries them.
+    ///
+    /// - Throws: ``HostFailure``, as `siteFailed` if they are not in effect afterwards.
+    func apply(assignment id: String) async throws {
+        let confirmed = await store.record().confirmed
+        if confirmed.id == id { return }
+        guard var assignment = try await hub.siteAssignment(), assignment.id == id else {
+            throw HostFailure(.unavailable, "the hub no longer has the site properties of this task")
+        }
+        if let link = confirmed.overlay?.link {
+            assignment.overlay?.link = link
+        } else if assignment.overlay != nil {
+            let link = try await overlayLink.carrier(of: address)
+            assignment.overlay?.link = link
+        }
+        try await require(.assigned(assignment))
+    }
+
+    /// Tries the properties of a revision, or returns to them.
+    ///
+    /// - Parameter mayLackHub: Returns whether properties count without the hub, on a host that lacks it already.
+    /// - Throws: ``HostFailure``, as `siteFailed` if they are not in effect afterwards.
+    func apply(_ revision: SiteTrial.Revision, mayLackHub: () async -> Bool) async throws {
+        var revision = revision
+        // The other hosts of the cluster are in the host's own networks.
+        revision.clusterNetworks += try await ownNetworks()
+        var requiresHub = false
+        if await trial().changesRoute(by: revision) {
+            requiresHub = try await hub.failureToConnect() == nil ? true : await !mayLackHub()
+        }
+        try await require(.revised(revision, requiresHub: requiresHub))
+    }
+
+    private func require(_ event: SiteTrial.Event) async throws {
+        let outcome = try await handle(event).outcome
+        guard outcome.result == .applied else { throw HostFailure(.siteFailed, outcome.message) }
+    }
+
+    // MARK: Trials
+
+    /// Returns the decisions, in the stored state.
+    func trial() async -> SiteTrial {
         var trial = await SiteTrial(store.record(), own: store.ownProperties(), address: address)
-        trial.isLocallyManaged = isLocallyManaged
-        try await handle(.started, in: &trial)
-        // The hub also changes the EdgeHost when its cluster or the proxy's Secret changes.
-        var known: String?
-        while true {
-            let overlay = trial.record.confirmed.overlay
-            // The waits below may end at once. If this fails, `maintain` tries again and says why.
-            if let overlay { try? await overlayLink.bringUp(overlay) }
-            try await runTogether([
-                { [known] in await hub.session.wait { $0.hostVersion != nil && $0.hostVersion != known } },
-                { await edit.wait { $0 != nil } }, { try await maintain(overlay) },
-            ])
-            try Task.checkCancellation()
-            if let properties = edit.value?.properties {
-                defer { edit.change { $0 = nil } }
-                try await effects.time.sleep(for: AgentHost.responseTime)
-                try await handle(.edited(properties, isMember: try await isMember()), in: &trial)
-                known = nil
-            }
-            guard let version = hub.session.value.hostVersion else { continue }
-            known = try await synchronize(&trial) ? version : nil
-            while known == nil, await isBusy() { try await effects.time.sleep(for: .seconds(5)) }
-        }
+        trial.isLocallyManaged = configuration.isLocallyManaged
+        return trial
     }
 
-    /// Keeps the overlay up until it is cancelled. Its link may appear late, and the kernel deletes it with its link.
-    private func maintain(_ overlay: OverlayInterface?) async throws {
-        guard let overlay else { return await Signal().wait() }
-        try await keepRunning("overlay", time: effects.time, logger: logger) {
-            try await overlayLink.bringUp(overlay)
-            while try await overlayLink.exists() { try await effects.time.sleep(for: .seconds(5)) }
-        }
-    }
-
-    /// Returns the address outside the overlay for the host's screen, if it has an overlay.
-    func overlayFacts() async -> [ScreenFact] {
-        guard let overlay = await store.record().confirmed.overlay,
-            let outer = try? await overlayLink.outerAddress(of: overlay)
-        else { return [] }
-        return [ScreenFact("On the LAN", outer)]
-    }
-
-    /// Tries the hub's assignment if it is new. Returns whether the hub knows its outcome.
-    func synchronize(_ trial: inout SiteTrial) async throws -> Bool {
-        while var assignment = try await hub.siteAssignment(reporting: trial.record.report, address: address) {
-            if assignment.id == trial.record.outcome.id { break }
-            if await isBusy() { return false }
-            // The other hosts of the cluster are in the host's own networks.
-            if !assignment.clusterNetworks.isEmpty { assignment.clusterNetworks += try await ownNetworks() }
-            if let link = trial.record.confirmed.overlay?.link {
-                assignment.overlay?.link = link
-            } else if assignment.overlay != nil {
-                let link = try await overlayLink.carrier(of: address)
-                assignment.overlay?.link = link
-            }
-            try await handle(.assigned(assignment, isMember: try await isMember()), in: &trial)
-        }
-        return true
-    }
-
-    private func handle(_ first: SiteTrial.Event, in trial: inout SiteTrial) async throws {
-        var next: SiteTrial.Event? = first
-        while let event = next {
-            next = nil
-            for action in trial.handle(event, now: effects.time.uptime) where next == nil {
-                next = try await perform(action)
+    /// Undoes an interrupted trial, and then handles an event until any trial that it starts has ended.
+    @discardableResult
+    func handle(_ event: SiteTrial.Event) async throws -> SiteRecord {
+        await lock.enter()
+        defer { lock.leave() }
+        try Task.checkCancellation()
+        var trial = await trial()
+        for first in [.started, event] {
+            var next: SiteTrial.Event? = first
+            while let event = next.take() {
+                for action in trial.handle(event, now: effects.time.uptime) where next == nil {
+                    next = try await perform(action)
+                }
             }
         }
+        return trial.record
     }
 
     /// Performs an action, and returns the event that it causes.
     private func perform(_ action: SiteTrial.Action) async throws -> SiteTrial.Event? {
         switch action {
-        case .save(let record): try await store.save(record)
+        case .save(let record):
+            try await store.save(record)
+            changes.change { $0 += 1 }
         case .apply(let change):
             logger.notice("trying new site properties")
             return try await failure(of: change).map { .failed($0) }
@@ -127,6 +136,9 @@ struct SitePropertyKeeper: Sendable {
             edit.change { $0 = nil }
             try await effects.time.sleep(for: AgentHost.responseTime)
             try await effects.services.restart("corbel-agent")
+            // The task continues with the new address.
+            await Signal().wait()
+            try Task.checkCancellation()
         }
         return nil
     }
