@@ -201,8 +201,9 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "WebUI", "Bundles", "ContentStore",
-                "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "HubSync",
-                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", "LocalUI",
+                "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Disruption",
+                "HubSync", "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine",
+                "LocalUI",
                 "Providers", "Provisioning", logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),

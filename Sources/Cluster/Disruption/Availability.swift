@@ -29,6 +29,6 @@ public enum Availability: Sendable, Hashable, CaseIterable {
     /// Is being removed, and is a worker that is dead or has never joined.
     case abandoned
 
-    var countsAgainstUpdate: Bool { ![.available, .notJoined, .awaitingQuorum, .abandoned].contains(self) }
+    public var countsAgainstUpdate: Bool { ![.available, .notJoined, .awaitingQuorum, .abandoned].contains(self) }
     var countsAgainstRemoval: Bool { ![.available, .notJoined, .awaitingQuorum, .maintenance].contains(self) }
 }

@@ -66,6 +66,19 @@ struct ControlPlaneRules {
         (find(host)?.maintenance ?? hosts.compactMap(\.problem).first).map(Verdict.blocked) ?? .allowed
     }
 
+    // MARK: Joins
+
+    /// If the voters are healthy but `interdependent`, an unready Node does not count: its agent may be waiting for
+    /// another member before it reboots to roll back.
+    var join: Verdict {
+        let needsMember = quorum.redundancy == .interdependent && quorum.unhealthyHosts.isEmpty
+        let unready = hosts.first { other in
+            guard let problem = other.problem else { return false }
+            return !(needsMember && quorum.healthyHosts.contains(other.name) && problem.reason == .nodeNotReady)
+        }
+        return unready?.problem.map(Verdict.blocked) ?? .allowed
+    }
+
     // MARK: Removals
 
     var faultTolerance: Verdict {

@@ -16,6 +16,7 @@ public struct PoolBudget: Sendable {
     ///     restart             maxUnavailable   the same; no host is leaving; the quorum survives, or the only
     ///                                          voter's downtime is approved
     ///     remove              maxUnavailable   fault tolerance and the quorum survive
+    ///     join                always           every host that has started to join is a healthy member
     ///     replace             always           the quorum survives
     ///     removeMember        always           the quorum survives; no other voter is about to go down
     ///     renewCertificates   always           it is not in maintenance; every member is healthy
@@ -24,6 +25,8 @@ public struct PoolBudget: Sendable {
         case reload
         /// Restarts the host's services or reboots it, for the ClusterUpdate `update`.
         case restart(update: ObjectKey, allowsDowntime: Bool)
+        /// Admits a new host, or starts any other change of the membership.
+        case join
         /// Starts to remove a host that its pool no longer needs.
         case remove
         /// Starts to remove a failed host, in favour of another one.
@@ -52,7 +55,7 @@ public struct PoolBudget: Sendable {
             switch operation {
             case .reload, .restart: return capacity(without: host, limit: limit, counting: \.countsAgainstUpdate)
             case .remove: return capacity(without: host, limit: limit, counting: \.countsAgainstRemoval)
-            case .replace, .removeMember, .renewCertificates: return .allowed
+            case .join, .replace, .removeMember, .renewCertificates: return .allowed
             }
         case .controlPlane(let quorum, let desiredSize):
             let rules = ControlPlaneRules(
@@ -64,6 +67,7 @@ public struct PoolBudget: Sendable {
                 let uptime = allowsDowntime ? .allowed : rules.uptime(during: update)
                 return rules.stableMembership.and(uptime).and(others).and(rules.restart)
             case .remove: return rules.faultTolerance.and(rules.removal)
+            case .join: return rules.join
             case .replace: return rules.replacement
             case .removeMember(let isLearner):
                 return (isLearner ? .allowed : rules.stableVoters).and(rules.memberRemoval)
@@ -105,5 +109,23 @@ public struct PoolBudget: Sendable {
                 host.maintenance?.unblockedBy ?? PoolHost.returnOrRemoval(of: host.name, isControlPlane: isControlPlane)
             }
         return isControlPlane ? end : end + ", or the pool's maxUnavailable is raised"
+    }
+}
+
+extension PoolBudget {
+    /// Returns whether a user may restart a member, from what its site has last recorded. The host itself checks the
+    /// datastore's quorum.
+    public static func verdict(onRestartOf host: String, in cluster: EdgeCluster) -> Verdict {
+        let unavailable = cluster.unavailableHosts
+        // A host that is unavailable or in maintenance takes nothing more from its pool.
+        guard !unavailable.contains(host),
+            let pool = cluster.acceptedPools.first(where: { ($0.hosts + $0.spares).contains(host) })
+        else { return .allowed }
+        let hosts = (pool.hosts + pool.spares).filter(unavailable.contains).map {
+            PoolHost($0, key: EdgeHost.key(namespace: cluster.namespace, name: $0), availability: .unready)
+        }
+        let limit = pool.role == .controlPlane ? 1 : pool.maxUnavailable
+        return PoolBudget(pool: pool.name, role: .workers(maxUnavailable: limit), hosts: hosts)
+            .verdict(on: .restart(update: cluster.key, allowsDowntime: true), of: host)
     }
 }

@@ -25,6 +25,7 @@ struct EdgeClusterStatus {
         scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
         updates = scope.updates
         if let wait = PivotStatus(of: cluster)?.wait(on: cluster) { waits.append(wait) }
+        if let wait = PivotReconciler.contentWait(in: scope) { waits.append(wait) }
     }
 
     mutating func pause(now: Timestamp) {
@@ -159,9 +160,13 @@ struct EdgeClusterStatus {
     /// The settings of the current revision that apply outside the members' tasks.
     private var currentSettings: ClusterSettings? {
         guard let name = cluster.currentRevision ?? cluster.latestRevision,
-            let revision: ClusterRevision = scope.find(name)
+            let revision: ClusterRevision = scope.find(name), revision.clusterName == cluster.name
         else { return nil }
         var settings = revision.settings
+        // A restore brings back an old revision, and a site can report any. Neither may bring back a policy that
+        // deletes snapshots, or sends them elsewhere.
+        let approved = updates.filter(\.isApproved).max { $0.order < $1.order }
+        if settings.backup != cluster.backup, approved?.toRevision != name { settings.backup = cluster.currentBackup }
         settings.hosts = []
         settings.userData = nil
         return settings

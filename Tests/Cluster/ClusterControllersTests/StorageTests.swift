@@ -76,6 +76,23 @@ import Testing
         #expect(world.update?.phase == .completed, "\(world.waitReasons)")
     }
 
+    @Test("With probes, a removal from one pool holds back that from another, until the probes can show its effect")
+    func removesFromOnePoolAtATime() {
+        var world = degraded(workers: ["w"])
+        world.setHosts(["a", "b", "c", "d", "e"])
+        world.run(rounds: 100) { $0.edgeCluster.readyHosts == 6 }
+        setVolume("healthy", in: &world)
+        world.setHosts(["a", "b", "c"])
+        world.setHosts([], pool: 1)
+        for _ in 0..<200 where world.members.count > 3 {
+            let count = world.members.count
+            world.step()
+            let leaving = world.site.snapshot.list(Machine.self).count(where: \.isDeleting)
+            #expect(leaving + count - world.members.count <= 1)
+        }
+        #expect(world.members == ["a", "b", "c"], "\(world.waitReasons)")
+    }
+
     @Test("With probes, hosts leave one at a time, whatever their pool allows")
     func removesOneAtATime() {
         var world = degraded(workers: ["v", "w"])

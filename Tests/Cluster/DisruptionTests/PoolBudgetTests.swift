@@ -134,4 +134,15 @@ import Testing
             hosts: Self.hosts(members.map { row.states[$0.0] ?? .available }))
         #expect(Self.text(of: budget.verdict(on: row.operation, of: "b")) == row.expected)
     }
+
+    @Test(
+        "A user's restart takes its place in the budget of the host's pool",
+        arguments: [([], 1, true), (["a"], 1, false), (["a"], 2, true), (["a", "b"], 1, true), (["x"], 1, true)])
+    func limitsRestarts(unavailable: [String], maxUnavailable: Int, isAllowed: Bool) {
+        var cluster = EdgeCluster(namespace: "site", name: "edge")
+        cluster.spec["pools"] = [["name": "w", "hosts": ["a", "b", "c"], "maxUnavailable": JSONValue(maxUnavailable)]]
+        cluster.claimedPools = cluster.pools
+        cluster.unavailableHosts = unavailable
+        #expect((PoolBudget.verdict(onRestartOf: "b", in: cluster).wait == nil) == isAllowed)
+    }
 }

@@ -259,4 +259,19 @@ import Testing
         status.step = .committed
         #expect(throws: StatusError.self) { try status.recordImport(digest: "d", epoch: 4) }
     }
+
+    @Test("The pivot waits until the first host has the layers and images of its revision")
+    func awaitsContent() {
+        var world = TestWorld(controlPlane: ["a"])
+        for _ in 0..<30 {
+            world.step()
+            guard world.hub.get(HostMachine.self, "edge-a") != nil else { continue }
+            world.hub.change(HostMachine.self, "edge-a") { $0.json["status", "content"] = ["message": "slow link"] }
+        }
+        #expect(!world.isPivoted && world.waitReasons.contains("WaitingForImages"))
+        let revision = world.edgeCluster.latestRevision ?? ""
+        world.hub.change(HostMachine.self, "edge-a") { $0.content?.revisions = [revision] }
+        world.run { $0.isPivoted }
+        #expect(world.isPivoted)
+    }
 }

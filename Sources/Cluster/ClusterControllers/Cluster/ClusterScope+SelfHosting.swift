@@ -14,7 +14,7 @@ extension ClusterScope {
     var hasWorkloadAPI: Bool { isSelfHosted }
 
     /// Whether the cluster is limited to the host that initialises it. Other hosts join after the pivot.
-    var awaitsPivot: Bool { !isSelfHosted }
+    public var awaitsPivot: Bool { !isSelfHosted }
 
     /// Whether there is a control plane that workers can join and leave.
     var acceptsWorkers: Bool { !awaitsPivot && cluster?.controlPlaneInitialized == true }

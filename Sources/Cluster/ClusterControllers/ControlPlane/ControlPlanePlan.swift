@@ -142,16 +142,8 @@ struct ControlPlanePlan {
 
     // MARK: Scaling
 
-    /// Waits for hosts that have started to join. If the voters are healthy but `interdependent`, an unready Node does
-    /// not count: its agent may be waiting for another member before it reboots to roll back.
     private var waitForMembers: Step? {
-        let quorum = scope.quorum
-        let needsMember = quorum.redundancy == .interdependent && quorum.unhealthyHosts.isEmpty
-        for view in started {
-            guard let wait = view.blocker else { continue }
-            if !(needsMember && view.isHealthyVoter && wait.reason == .nodeNotReady) { return .wait(wait) }
-        }
-        return nil
+        scope.controlPlaneBudget(now: now).verdict(on: .join, of: "").wait.map { .wait($0) }
     }
 
     private var waitForUpdate: Step? {

@@ -46,7 +46,11 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         }
         if let pool = scope.controlPlanePool, let revision = scope.revision {
             let creation = MachineCreation(scope: scope, pool: pool, revision: revision)
-            perform(ControlPlanePlan(scope, controlPlane, pool, now: now).next, controlPlane, creation, now, &decision)
+            let step = ControlPlanePlan(scope, controlPlane, pool, now: now).next
+            if case .remove(let machine) = step {
+                ProbeGate(scope).recordRemoval(of: machine.hostName, now: now, &decision)
+            }
+            perform(step, controlPlane, creation, now, &decision)
             PoolMembership(pool, owner: controlPlane, in: scope)
                 .removeResolvedReplacements(from: controlPlane, &decision)
         }

@@ -1,5 +1,6 @@
 public import ControlLoop
 public import CorbelAPI
+import Disruption
 
 /// Writes the fields of an EdgeCluster's status that the cluster's owner observes: health, hosts, versions, layers, and
 /// the waits of all cluster controllers. The hub's reconcilers write the other fields.
@@ -15,7 +16,8 @@ public struct ClusterStatusReconciler: Reconciler {
             fields.certificates.key, fields.controlPlaneMembers.key, fields.datastoreLeader.key, fields.health.key,
             fields.hostCount.key, fields.kubernetesVersion.key, fields.layers.key, fields.members.key,
             fields.membersGeneration.key, fields.readyHosts.key, fields.scaledPools.key, fields.site.key,
-            fields.healthChecks.key, fields.memberDetails.key, RecordedWait.statusField.key,
+            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key,
+            RecordedWait.statusField.key,
         ])
     }
     public var batchPeriod: Duration { .seconds(1) }
@@ -98,12 +100,20 @@ public struct ClusterStatusReconciler: Reconciler {
         let health = ClusterHealth(scope, layers: plan?.layers ?? [], now: now)
         if let deadline = edgeCluster.drillDeadline, deadline > now { decision.requeue(after: deadline - now) }
         if let deadline = AwaitedSnapshot(scope)?.deadline, deadline > now { decision.requeue(after: deadline - now) }
+        status.unavailableHosts = scope.machines.filter {
+            scope.availability(of: MachineView($0, in: scope), now: now).countsAgainstUpdate
+        }.map(\.hostName).sorted()
         status.health = health.status
         status.healthChecks = health.checks(after: edgeCluster.healthChecks, now: now)
         status.layers = plan.map { ($0.layers + $0.removed.filter { !$0.leftBehind.isEmpty }).map(Self.layerStatus) }
         if let site = SiteAddress(of: scope.hostMachines) { status.site = site }
         let waits = gatherWaits(scope)
-        status.setWaits(waits, by: Self.author, now: now)
+        // A new leader knows the waits only once all its reconcilers have run. A gap would restart their deadlines.
+        if let known = scope.snapshot.watchedSince.map({ $0 + .seconds(10) }), now < known, !status.waits.isEmpty {
+            decision.requeue(after: known - now)
+        } else {
+            status.setWaits(waits, by: Self.author, now: now)
+        }
         decision.wait(waits)
         decision.updateStatus(status, from: edgeCluster)
         return decision.outcome

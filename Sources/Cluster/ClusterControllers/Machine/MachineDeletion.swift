@@ -33,7 +33,10 @@ struct MachineDeletion {
         guard machine.finalizers.contains(Machine.finalizer) else { return }
         let leaving = drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision)
         let step = leaving ?? deleteHost(&decision) ?? awaitInstance() ?? deleteNode(&decision)
-        guard let step else { return decision.removeFinalizer(Machine.finalizer, from: machine) }
+        guard let step else {
+            ProbeGate(scope).recordRemoval(of: view.host, now: now, &decision)
+            return decision.removeFinalizer(Machine.finalizer, from: machine)
+        }
         var status = machine
         status.phase = .deleting
         status.set(Condition(.deleting, .isTrue, reason: step.reason, message: step.message), now: now)

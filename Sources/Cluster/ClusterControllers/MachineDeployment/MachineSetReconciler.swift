@@ -78,7 +78,9 @@ public struct MachineSetReconciler: Reconciler {
                 let creation = MachineCreation(scope: scope, pool: pool, revision: revision)
                 decision.create(creation.machine(for: host, mode: .join, owner: set))
             case .replace(let replacement): replacement.decide(for: set, &decision)
-            case .remove(let machine): decision.delete(machine)
+            case .remove(let machine):
+                ProbeGate(scope).recordRemoval(of: machine.hostName, now: now, &decision)
+                decision.delete(machine)
             case .wait(let wait, let delay):
                 decision.wait(wait)
                 if let delay { decision.requeue(after: delay) }

@@ -8,6 +8,8 @@ public enum Annotation {
     public static let awaitsRestore = "corbel.dev/awaits-restore"
     /// On an object whose change or deletion destroys a last copy: the name with which a user confirms that.
     public static let confirmDataLoss = "corbel.dev/confirm-data-loss"
+    /// On a Cluster whose layers have probes: the host whose removal has last started or ended, a space, and the time.
+    public static let lastRemoval = "corbel.dev/last-removal"
     /// On a Machine: the name of its EdgeHost.
     public static let host = "corbel.dev/host"
     /// On a Machine: `Init` for the host that initialises the cluster, `Join` for all others.

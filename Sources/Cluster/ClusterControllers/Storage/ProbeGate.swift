@@ -24,7 +24,7 @@ struct ProbeGate {
     /// Returns the wait before `host` goes down, or `nil` if it may.
     func wait(before host: String, now: Timestamp) -> Wait? {
         if isEmpty { return nil }
-        if let wait = otherHost(than: host, now: now) { return wait }
+        if let wait = otherHost(than: host, now: now) ?? lastRemoval(before: host, now: now) { return wait }
         for (layer, probe) in probes {
             guard let failure = failure(of: probe) ?? delay(of: probe, now: now) else { continue }
             return Wait(
@@ -46,6 +46,26 @@ struct ProbeGate {
                 .probeFailed, "\(host) waits for \($0.hostName): with probes, only one host goes down at a time",
                 on: $0.key, unblockedBy: "\($0.hostName) is back or has left, and the layers' probes succeed")
         }
+    }
+
+    /// Records that a host starts to leave, or has left. Call it before that write: each pool has its own reconcile,
+    /// and of two that decide on the same snapshot, the second one then ends with a conflict.
+    func recordRemoval(of host: String, now: Timestamp, _ decision: inout Decision) {
+        guard !isEmpty, let cluster = scope.cluster, !cluster.isDeleting else { return }
+        var changed = cluster
+        changed.annotations[Annotation.lastRemoval] = "\(host) \(now.rfc3339)"
+        decision.update(changed, from: cluster)
+    }
+
+    /// The status that a probe reads may not show a removal for as long as it does not show a restart.
+    private func lastRemoval(before host: String, now: Timestamp) -> Wait? {
+        let parts = (scope.cluster?.annotation(Annotation.lastRemoval) ?? "").split(separator: " ").map { String($0) }
+        guard parts.count == 2, parts[0] != host, let time = Timestamp(rfc3339: parts[1]) else { return nil }
+        let delay = probes.compactMap(\.probe.initialDelay).reduce(Self.interval, max)
+        guard now - time < delay, time - now < delay else { return nil }
+        return Wait(
+            .probeFailed, "\(host) waits until the probes can show the effect of the removal of \(parts[0])",
+            on: scope.cluster?.key, unblockedBy: "\(delay.goNotation) have passed, and the layers' probes succeed")
     }
 
     private typealias Failure = (key: ObjectKey?, message: String)

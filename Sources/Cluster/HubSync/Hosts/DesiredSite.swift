@@ -53,7 +53,7 @@ public struct DesiredSite {
         let find = { (name: String) in secrets.first { $0.name == name } }
         let ofCluster = cluster.flatMap { find(ClusterSettings.secretName(of: $0.name)) }
         guard blocker == nil, let id = host.siteStatus.task?.parameters.site,
-            let shared = shared.properties(withCredentialsFrom: ofCluster),
+            let shared = shared.completed(withCredentialsFrom: ofCluster),
             let (_, credentials) = Fingerprints(of: nil, hubKey: [], find: find).recording(host.site, find: find)
         else { return nil }
         var assignment = SiteAssignment()

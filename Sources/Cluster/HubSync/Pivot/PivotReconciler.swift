@@ -1,11 +1,11 @@
-import ClusterControllers
+public import ClusterControllers
 public import ControlLoop
 public import CorbelAPI
 
 /// The hub's side of the pivot.
 ///
 ///     step               event                                   next        writes
-///     -                  the first host has joined               -           `Cluster.spec.paused`
+///     -                  the first host has joined, with layers  -           `Cluster.spec.paused`
 ///     -, Aborted         the Cluster has acknowledged the pause  Sealed      epoch N+1, digest
 ///     Sealed, Imported   a sealed object has changed             Sealed      the new digest, which voids reports
 ///     Sealed             the host reports the digest             Imported
@@ -126,6 +126,7 @@ public struct PivotReconciler: Reconciler {
             let first = scope.hostMachines.first(where: { canReceiveObjects($0, scope) }),
             scope.hostMachines.allSatisfy(\.isIdle)
         else { return }
+        if !cluster.isPaused, let wait = Self.contentWait(in: scope) { return decision.wait(wait) }
         guard cluster.isPaused else { return pause(cluster, initializedBy: first, scope, &decision) }
         // Wait for the Paused condition: written later, it would reach the site after the commit, or be set there
         // before it.
@@ -133,6 +134,23 @@ public struct PivotReconciler: Reconciler {
         // The epoch of an aborted pivot is never used again, so that a late report of it means nothing.
         let epoch = max(edgeCluster.epoch, status?.epoch ?? 0) + 1
         seal(edgeCluster, epoch: epoch, in: scope.snapshot, &decision, now)
+    }
+
+    /// Returns the wait for the first host to fetch the layers and their images. Without them, a site whose link fails
+    /// after the pivot would have no pod network.
+    public static func contentWait(in scope: ClusterScope) -> Wait? {
+        guard scope.awaitsPivot, scope.cluster?.isPaused == false else { return nil }
+        for host in scope.hostMachines where host.role == .controlPlane && host.hasJoined && !host.isDeleting {
+            guard let content = host.content, let revision = host.running?.revision,
+                !content.revisions.contains(revision)
+            else { continue }
+            return Wait(
+                .waitingForImages,
+                "the pivot starts once \(host.hostName) has the layers and container images of \(revision)"
+                    + (content.message.map { ": \($0)" } ?? ""),
+                on: host.key, unblockedBy: "\(host.hostName) has fetched them from the hub")
+        }
+        return nil
     }
 
     /// Whether the machine hosts the only datastore member, and was removed from its pool while it joined. It cannot

@@ -1,5 +1,7 @@
+import ClusterControllers
 import CorbelAPI
 import ResourceClient
+import Revisions
 
 /// The live objects, overlaid with the results of a dry run.
 struct PlanSnapshot: Sendable {

@@ -3,6 +3,7 @@ import Datastores
 import Distributions
 import Effects
 import HostStateMachine
+import HubSync
 import ImageFormat
 import Logging
 import ResourceClient
@@ -180,7 +181,10 @@ struct ActionExecutor: Sendable {
 
     private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
         guard let revision = node.site else { return }
-        guard occasion != .start else { return _ = try await trials.handle(.resumed(revision: revision.name)) }
+        guard occasion != .start else {
+            _ = try await trials.handle(.resumed(revision: revision.name))
+            return
+        }
         let apply: @Sendable () async throws -> Void = { [trials, site] in
             // While the site's link is down, a wrong proxy would pass on every host.
             try await trials.apply(revision) { await HubProbe(access: site).neighbourReachesHub() == true }

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Effects
 
 /// Ends the access of the users and SSH keys that the cluster's spec no longer gives. That is the only change that
 /// reaches a host without a task.

@@ -53,7 +53,11 @@ actor SiteContentReader {
         let updates = try await site?.list(ClusterUpdate.self, namespace: owner.namespace) ?? []
         let cluster = try await client.find(EdgeCluster.self, namespace: owner.namespace, name: machine.clusterName)
         guard let cluster else { throw Self.unknownCluster }
-        let names = SiteContent.revisions(of: cluster, updates: updates)
+        var names = SiteContent.revisions(of: cluster, updates: updates)
+        // A new cluster starts with the revision of its first host, even if there is a later one by now.
+        if cluster.currentRevision == nil, let own = machine.desired?.revision, !names.needed.contains(own) {
+            names.needed.insert(own, at: 0)
+        }
         let content = SiteContent(
             needed: try await revisions(names.needed, in: owner.namespace, from: client),
             previous: try await revisions(names.previous, in: owner.namespace, from: client),

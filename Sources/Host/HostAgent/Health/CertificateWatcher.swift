@@ -18,10 +18,10 @@ struct CertificateWatcher: Sendable {
     /// certificate, and the control plane does not start without kubelet. The same goes for a certificate that is not
     /// valid yet, because it was issued before a clock that was ahead has been corrected.
     func check() async throws -> CertificateCheck? {
-        guard let settings = try await record.settings(),
-            let distribution = Distributions.named(settings["distribution"]?.stringValue ?? "")
+        guard let settings = try await record.settings()?.last,
+            let distribution = Distributions.named(settings.distribution)
         else { return nil }
-        let role = settings["role"]?.stringValue.flatMap(HostPool.Role.init) ?? .worker
+        let role = settings.role ?? .worker
         let (reader, certificates) = (CertificateReader(files: effects.files), distribution.certificates(role))
         let first = await reader.first(of: certificates)
         let now = effects.time.now

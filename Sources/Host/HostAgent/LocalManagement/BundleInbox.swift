@@ -1,6 +1,7 @@
 import Bundles
 import CorbelAPI
 import Digests
+import Disruption
 import Effects
 import HostDisk
 import LocalUI
@@ -60,7 +61,7 @@ struct BundleInbox: Sendable {
             try await files.remove("\(directory)/\(entry.name)")
         }
         // The registry needs as much again.
-        let room = max(0, try await files.freeBytes(at: directory) - HostRecordFiles.reserve) / 2
+        let room = max(0, try await files.freeBytes(at: directory) - DiskBudget.reserve) / 2
         guard size > room else { return }
         throw StatusError(
             .requestEntityTooLarge,

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Disruption
 import Effects
 import HostDisk
 import HubSync
@@ -92,7 +93,7 @@ struct HubArchive: Sendable {
         let arguments = ["--summarize", "--bytes", "--exclude=*.tar", "--exclude=*.age", hub.layout.directory]
         let usage = try await hub.effects.commands.run(Command("du", arguments))
         let size = Int64(String(repairing: usage.output).prefix { $0.isNumber }) ?? 0
-        let (needed, free) = (size + HostRecordFiles.reserve, try await files.freeBytes(at: hub.layout.hub))
+        let (needed, free) = (size + DiskBudget.reserve, try await files.freeBytes(at: hub.layout.hub))
         guard needed > free else { return }
         throw StatusError(
             .conflict, "a backup needs \(needed >> 20) MiB, and this host has \(free >> 20) MiB: delete unused packs")

@@ -34,7 +34,7 @@ extension AgentHost {
 
     private func checkDowntime() async throws {
         do {
-            try await effects.checkDowntime(of: configuration, task: await state.value.link?.report?.task)
+            try await effects.checkDowntime(of: configuration, link: state.value.link)
         } catch {
             throw StatusError(.conflict, "The host has to stay up: \(error). Try again later, or force it.")
         }

@@ -252,7 +252,10 @@ actor MachineLink {
         if let cpu = resources.cpu { updated.resources.cpu = cpu }
         if let memory = resources.memory { updated.resources.memory = memory }
         if let disk = resources.disk { updated.resources.disk = disk }
-        if let content, updated.role == .controlPlane { updated.content = content }
+        // An empty report until the host has looked, so that nothing takes the content for complete.
+        if updated.role == .controlPlane {
+            updated.content = content ?? updated.content ?? ContentStatus(revisions: [])
+        }
         if let clock { updated.clock = clock }
         report?.write(into: &updated)
         guard updated != before else { return }

@@ -1,9 +1,12 @@
+import ControlLoop
 import CorbelAPI
 import Datastores
+import Disruption
 import Effects
 import HostStateMachine
 import HubSync
 import Logging
+import ResourceClient
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
 /// restarts, or resets itself.
@@ -94,10 +97,10 @@ struct HostRequestHandler: Sendable {
 
     /// - Throws: ``HostFailure`` if the host has to stay up.
     private func restart() async throws {
-        guard let report = await machine.report else {
+        guard await machine.report != nil else {
             throw HostFailure(.unavailable, "its agent is still starting")
         }
-        try await effects.checkDowntime(of: configuration, task: report.task)
+        try await effects.checkDowntime(of: configuration, link: machine)
         logger.notice("rebooting at a user's request")
         try await effects.power.reboot()
     }
@@ -107,11 +110,11 @@ extension HostEffects {
     /// Checks whether a user may take the host down.
     ///
     /// - Throws: ``HostFailure`` if the host has to stay up.
-    func checkDowntime(of configuration: AgentConfiguration, task: HostTaskStatus?) async throws {
+    func checkDowntime(of configuration: AgentConfiguration, link: MachineLink?) async throws {
         // Other phases do not block a restart. A prepared task may wait for a halted rollout. A rebooting task may be
         // stuck on unwritable boot variables, and a few restarts then end its trial. A task that advances after this
         // check resumes after the restart, as after a power failure.
-        if let task, [.applying, .validating].contains(task.phase) {
+        if let task = await link?.report?.task, [.applying, .validating].contains(task.phase) {
             throw HostFailure(.unavailable, "it is running a task (\(task.message))")
         }
         let datastore = try await self.datastore(at: configuration.address)
@@ -120,5 +123,11 @@ extension HostEffects {
         {
             throw blocker
         }
+        // Without an API server there is no budget, and a restart may be the remedy.
+        guard let owner = await link?.owner(), let name = await link?.machine?.clusterName,
+            let cluster = try? await owner.client.find(EdgeCluster.self, namespace: owner.namespace, name: name),
+            let wait = PoolBudget.verdict(onRestartOf: configuration.name, in: cluster).wait
+        else { return }
+        throw HostFailure(.unavailable, "\(wait.message); to restart it anyway, first put it into maintenance")
     }
 }

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Datastores
+import Disruption
 import Distributions
 import Effects
 import HostStateMachine
@@ -59,7 +60,7 @@ struct SnapshotTrial: Sendable {
     private func open(_ path: String, with key: AgeKey) async throws -> EtcdSnapshot {
         try await removeData()
         try await effects.files.makeDirectory(directory, mode: 0o700)
-        let (free, reserve) = (try await effects.files.freeBytes(at: directory), HostRecordFiles.reserve)
+        let (free, reserve) = (try await effects.files.freeBytes(at: directory), DiskBudget.reserve)
         let archive = SnapshotArchive(files: effects.files, commands: effects.commands)
         return try await archive.open(path, with: key, into: content) { size in
             guard Self.copies * size > free - reserve else { return }

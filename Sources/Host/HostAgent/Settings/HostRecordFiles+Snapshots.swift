@@ -1,3 +1,4 @@
+import Disruption
 import Effects
 
 /// Snapshots of the datastore. They share a disk with its data, so only a few are kept, and they leave a reserve free.
@@ -37,9 +38,10 @@ extension HostRecordFiles {
     /// Throws ``EffectError`` (`noSpace`) if a file of `size` bytes would not leave the reserve free.
     func requireRoom(forSnapshotOf size: Int64) async throws {
         let free = try await files.freeBytes(at: directory)
-        guard size <= free - Self.reserve else {
+        guard size <= free - DiskBudget.reserve else {
             throw EffectError(
-                .noSpace, "a snapshot needs \(size) bytes and \(Self.reserve) must stay free, but the disk has \(free)")
+                .noSpace,
+                "a snapshot needs \(size) bytes and \(DiskBudget.reserve) must stay free, but the disk has \(free)")
         }
     }
 

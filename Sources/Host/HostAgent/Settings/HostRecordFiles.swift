@@ -1,4 +1,5 @@
 import CorbelAPI
+import Disruption
 import Effects
 import HostStateMachine
 
@@ -16,10 +17,6 @@ import HostStateMachine
 ///     renewing-certificates  exists while the host renews its Kubernetes certificates
 ///     snapshots/         the newest two of the datastore: `<number>-<name>.db`
 struct HostRecordFiles: Sendable {
-    /// The disk space in bytes that an image or a snapshot must leave free: the datastore and kubelet may have their
-    /// data there.
-    static let reserve: Int64 = 1 << 30
-
     /// The largest part of the journal that is read, in bytes.
     static let journalLimit = 16 << 20
 
@@ -79,8 +76,13 @@ struct HostRecordFiles: Sendable {
         try await files.writeDurably(journalPath, HostJournal.encode(entries), mode: 0o600)
     }
 
-    /// Returns how many bytes downloads may still take: the free space beyond the reserve.
-    func imageRoom() async throws -> Int64 { max(0, try await files.freeBytes(at: contentDirectory) - Self.reserve) }
+    /// Returns how many bytes downloads may still take.
+    func imageRoom() async throws -> Int64 {
+        DiskBudget.room(
+            free: try await files.freeBytes(at: contentDirectory),
+            total: try await files.totalBytes(at: contentDirectory),
+            runsPods: try await hasSettings())
+    }
 
     /// Returns the last known number of datastore members: a member that starts without a quorum cannot report it.
     func datastoreMemberCount() async throws -> Int? {
@@ -96,9 +98,13 @@ struct HostRecordFiles: Sendable {
     /// Whether the host has settings, and so is a member of a cluster or is joining one.
     func hasSettings() async throws -> Bool { try await files.exists(settingsPath) }
 
-    func settings() async throws -> SettingsHistory? { try await json(at: settingsPath).map(SettingsHistory.init(json:)) }
+    func settings() async throws -> SettingsHistory? {
+        try await json(at: settingsPath).map(SettingsHistory.init(json:))
+    }
 
-    func nextSettings() async throws -> HostSettings? { try await json(at: nextSettingsPath).map(HostSettings.init(json:)) }
+    func nextSettings() async throws -> HostSettings? {
+        try await json(at: nextSettingsPath).map(HostSettings.init(json:))
+    }
 
     private func json(at path: String) async throws -> JSONValue? {
         guard try await files.exists(path) else { return nil }

@@ -81,7 +81,7 @@ public struct SiteSettings: NestedObject {
     public init(json: JSONValue) { self.json = json }
 
     /// Returns the properties with the credentials in the proxy's URLs; `nil` if the Secret lacks them.
-    public func properties(withCredentialsFrom secret: Secret?) -> SiteProperties? {
+    public func completed(withCredentialsFrom secret: Secret?) -> SiteProperties? {
         guard let key = self.credentials else { return self.properties }
         guard let bytes = secret?.encodedData[key].flatMap(Base64.decode) else { return nil }
         return self.properties.with(credentials: String(repairing: bytes))
@@ -97,5 +97,7 @@ extension ClusterRevision {
     }
 
     /// The names of the Secrets that have the revision's ``secretKeys``.
-    public var secretNames: [String] { secretKeys.keys.sorted().map { ObjectName.layerSecret($0, of: self.clusterName) } }
+    public var secretNames: [String] {
+        secretKeys.keys.sorted().map { ObjectName.layerSecret($0, of: self.clusterName) }
+    }
 }

@@ -69,8 +69,8 @@ public struct HostSettings: NestedObject {
         settings.osValues = revision.osValues
         settings.userData = given.userData.flatMap { secret?.document($0.key) }
         settings.sshAuthorizedKeys = given.sshAuthorizedKeys
-        settings.site = given.site.properties(withCredentialsFrom: secret) ?? SiteProperties()
-        settings.ownSite = given.host(host)?.site.properties(withCredentialsFrom: secret)
+        settings.site = given.site.completed(withCredentialsFrom: secret) ?? SiteProperties()
+        settings.ownSite = given.host(host)?.site.completed(withCredentialsFrom: secret)
         return settings
     }
 }
