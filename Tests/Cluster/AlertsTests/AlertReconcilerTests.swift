@@ -140,4 +140,18 @@ import Testing
         #expect(world.sent == (events + ["Completed Event Info"]).map { "Update" + $0 })
         #expect(world.log?.announcedUpdates == [:])
     }
+
+    @Test("A wait that outlasts its deadline fires, also during provisioning")
+    func firesForOverdueWait() {
+        var world = World()
+        world.cluster.phase = .provisioning
+        let deadline = world.now + .seconds(3600)
+        world.cluster.waits = [RecordedWait { $0.deadline = deadline }]
+        world.report(nil, for: 3599)
+        #expect(world.sent.isEmpty && world.requeue == .seconds(1))
+        for seconds in [1, 300] { world.report(nil, for: seconds) }
+        world.cluster.waits = []
+        world.report(nil, for: 60)
+        #expect(world.sent == ["WaitOverdue Firing Warning", "WaitOverdue Resolved Warning"])
+    }
 }

@@ -39,7 +39,7 @@ struct HostWriteTests {
         "A host cannot change the status fields that the hub writes",
         arguments: [
             "registrationToken", "certificateExpires", "publicKeyDigest", "lastHeartbeatTime", "assignedTask",
-            "observedRetries", "siteInputsHash",
+            "observedRetries", "site",
         ])
     func protectsHubFields(field: String) throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))

@@ -35,7 +35,7 @@ public struct AlertReconciler: Reconciler {
         }
         let empty = AlertLog(namespace: key.namespace, name: key.name)
         var recorder = AlertRecorder(stored ?? empty, now: now)
-        recorder.record(ClusterProblems(of: cluster, in: snapshot), cluster.healthPolicy)
+        recorder.record(ClusterProblems(of: cluster, in: snapshot, now: now), cluster.healthPolicy)
         let updates = Set(cluster.openUpdates).union(recorder.log.announcedUpdates.keys).sorted()
             .compactMap { snapshot.get(ClusterUpdate.self, namespace: key.namespace, name: $0) }
         recorder.record(updates.sorted { $0.order < $1.order }, open: cluster.openUpdates)

@@ -15,6 +15,7 @@ struct AlertRecorder {
     // MARK: Alerts
 
     mutating func record(_ problems: ClusterProblems, _ policy: HealthPolicy) {
+        if let deadline = problems.nextDeadline { deadlines.append(deadline) }
         let known = log.alerts
         var alerts: [ClusterAlert] = []
         for name in Set(known.map { $0.name }).union(problems.found.keys).sorted() {
@@ -25,7 +26,7 @@ struct AlertRecorder {
             } else if let problem = problems.found[name] {
                 raise(&alert, for: problem, after: settings?.alertAfter ?? policy.alertAfter)
                 alerts.append(alert)
-            } else if problems.isComplete {
+            } else if problems.isGone(name) {
                 if let kept = clear(alert, after: policy.resolveAfter) { alerts.append(kept) }
             } else if alert.isFiring {
                 alert.goneSince = nil

@@ -1,3 +1,4 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
 import Reports
@@ -10,13 +11,17 @@ struct ClusterProblems {
     }
 
     private(set) var found: [String: Problem] = [:]
-    /// Whether a problem that was not found is known to be gone. Without a current report, it is not.
-    let isComplete: Bool
+    /// When the next wait is overdue.
+    private(set) var nextDeadline: Timestamp?
+    private let isReportCurrent: Bool
+    private let isComplete: Bool
 
-    init(of cluster: EdgeCluster, in snapshot: Snapshot) {
+    init(of cluster: EdgeCluster, in snapshot: Snapshot, now: Timestamp) {
         // A cluster is not expected to be healthy while it is being provisioned.
         let isRunning = [.running, .updating].contains(cluster.phase)
-        isComplete = isRunning && cluster.reportedHealth == nil
+        isReportCurrent = cluster.reportedHealth == nil
+        isComplete = isRunning && isReportCurrent
+        addOverdue(isReportCurrent ? cluster.waits : cluster.hubWaits, now: now)
         guard isRunning else { return }
         let hosts = cluster.members.compactMap { snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: $0) }
         // A hub that has just started knows nothing about a host until its heartbeat is overdue.
@@ -32,6 +37,16 @@ struct ClusterProblems {
         for check in cluster.healthChecks where check.level == .yellow || check.level == .red {
             guard let name = check.name?.rawValue, found[name] == nil else { continue }
             add(name, "the check fails, along with too many others to list", isCritical: check.level == .red)
+        }
+    }
+
+    /// Whether a problem that was not found is known to be gone. Without a current report, it is not.
+    func isGone(_ name: String) -> Bool { name == ClusterAlert.waitOverdue ? isReportCurrent : isComplete }
+
+    private mutating func addOverdue(_ waits: [RecordedWait], now: Timestamp) {
+        nextDeadline = waits.compactMap(\.deadline).filter { $0 > now }.min()
+        for wait in waits where wait.deadline.map({ $0 <= now }) == true {
+            add(ClusterAlert.waitOverdue, "\(wait.message); that ends when \(wait.unblockedBy)", isCritical: false)
         }
     }
 

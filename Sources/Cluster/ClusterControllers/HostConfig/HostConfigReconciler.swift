@@ -27,8 +27,14 @@ public struct HostConfigReconciler: Reconciler {
         let access = [Role.groupKind, RoleBinding.groupKind].map {
             Watching.cluster(of: $0, Watching.presence, wakes: HostConfig.groupKind)
         }
+        // This Secret has no label of its cluster.
+        let settings = WatchedKind(Secret.groupKind) { secret, snapshot in
+            let cluster = String(secret.name.prefix { $0 != "." })
+            guard secret.name == ClusterSettings.secretName(of: cluster) else { return [] }
+            return snapshot.list(HostConfig.self, namespace: secret.namespace, with: .cluster, cluster).map(\.key)
+        }
         return shared + access + [
-            Watching.sameName(of: Machine.groupKind, .spec, wakes: HostConfig.groupKind), certificates,
+            settings, Watching.sameName(of: Machine.groupKind, .spec, wakes: HostConfig.groupKind), certificates,
         ]
     }
 

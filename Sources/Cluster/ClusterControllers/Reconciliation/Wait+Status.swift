@@ -34,13 +34,15 @@ extension Wait {
 
 extension Resource {
     /// Replaces the waits of `author` and leaves those of other authors alone. A wait that continues keeps its start
-    /// time.
+    /// time and its deadline, also under a new leader.
     public mutating func setWaits(_ waits: [Wait], by author: String, now: Timestamp) {
         let present = self.waits
         let own = present.filter { $0.author == author }
         let new = Wait.shown(of: waits).map { wait in
             var entry = wait.recorded(by: author)
-            entry.since = wait.since ?? own.first { $0.reason == wait.reason && $0.on == entry.on }?.since ?? now
+            let known = own.first { $0.reason == wait.reason && $0.on == entry.on }
+            entry.since = wait.since ?? known?.since ?? now
+            entry.deadline = known?.deadline ?? now + wait.reason.limit
             return entry
         }
         let all = (present.filter { $0.author != author } + new).deduplicated()

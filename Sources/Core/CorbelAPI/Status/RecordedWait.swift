@@ -5,6 +5,7 @@ public struct RecordedWait: NestedObject {
         public let message = Field<String>("message", "A human-readable message with details.", .length(0...65_536))
         public let on = Field<String>("on", "The object that is waited for, as `KIND NAMESPACE/NAME`.", .omitEmpty)
         public let since = Field<Timestamp?>("since", "When the wait started.")
+        public let deadline = Field<Timestamp?>("deadline", "From when the wait raises the alert WaitOverdue.")
         public let unblockedBy = Field<String>("unblockedBy", "What would end the wait.", .length(0...65_536))
         public let author = Field<String>("by", "The controller that recorded the wait.", .omitEmpty)
     }

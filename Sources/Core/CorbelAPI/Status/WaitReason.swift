@@ -276,3 +276,23 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     /// The site has not acted on the latest approval or retry of the update.
     case notAcknowledged = "NotAcknowledged"
 }
+
+extension WaitReason {
+    /// How long a wait may last before it raises an alert. Nothing else happens then.
+    public var limit: Duration {
+        let (hour, day) = (Duration.seconds(3600), Duration.seconds(86_400))
+        return switch self {
+        // A user has chosen to wait, or has been notified already.
+        case .paused, .pendingApproval, .outsideWindow, .heldAtSite, .hostInMaintenance, .halted, .imageQuarantined,
+            .approvalBlocked, .soaking, .autoscalingLimited, .driftCorrected, .moving, .moreWaits:
+            day * 30
+        // A cluster may be declared before its machines are delivered.
+        case .waitingForHosts, .hostNotRegistered, .hostNotApproved, .hostNotReset, .hostPendingReset: day * 7
+        // These last as long as downloads over a slow link, or as the updates of all other hosts.
+        case .hostPending, .hostPreparing, .waitingForHost, .maxUnavailable, .updateInProgress, .downtimeNotApproved,
+            .waitingForImages:
+            day
+        default: hour
+        }
+    }
+}

@@ -22,7 +22,10 @@ public struct ClusterAlert: NestedObject {
     }
 
     /// The names that an alert can have, sorted.
-    public static let names = Set(HealthStatus.Reason.allCases.compactMap { $0.alertName }).sorted()
+    public static let names = Set(HealthStatus.Reason.allCases.compactMap { $0.alertName } + [waitOverdue]).sorted()
+
+    /// The name of the alert about waits that have outlasted their deadlines.
+    public static let waitOverdue = "WaitOverdue"
 
     /// Whether the problem has lasted long enough to be announced.
     public var isFiring: Bool { self.notification != nil }

@@ -34,7 +34,8 @@ extension HealthStatus.Reason {
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: .datastore
         case .resourceThreshold: .resourceUsage
         case .clockSkew, .clockUnverified: .clockSkew
-        case .kubernetesDown, .restored, .stageFailed, .dnsUpdateFailed, .certificateExpires, .certificateExpired,
+        case .kubernetesDown, .restored, .stageFailed, .componentFailing, .dnsUpdateFailed, .certificateExpires,
+            .certificateExpired,
             .updateHalted, .more:
             nil
         }
