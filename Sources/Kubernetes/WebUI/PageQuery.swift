@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// The address of a page. Lists keep their search, filters, order and page number in it.

@@ -1,5 +1,3 @@
-public import APICore
-
 /// Percent-encoding of URLs (RFC 3986, section 2.1).
 public enum PercentEncoding {
     /// The characters that mean the same whether or not they are encoded (RFC 3986, section 2.3).

@@ -1,5 +1,4 @@
 import CorbelAPI
-import Effects
 import TestSupport
 import Testing
 
