@@ -193,6 +193,7 @@ let package = Package(
                 "ClusterControllers", "Providers", "Revisions", logging,
             ]),
 
+        module("Host/AgentRuntime", ["CorbelAPI", "Effects", logging]),
         module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
@@ -204,7 +205,7 @@ let package = Package(
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Disruption",
                 "HubSync", "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine",
                 "LocalUI",
-                "Providers", "Provisioning", logging,
+                "AgentRuntime", "Providers", "Provisioning", logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
@@ -467,8 +468,9 @@ let package = Package(
                 "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
                 "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
                 "HostStateMachine", "LocalUI", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
-                "Snapshots", logging,
+                "AgentRuntime", "Snapshots", logging,
             ]),
+        tests("Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
         tests(
             "Host/HostLinuxTests",

@@ -81,8 +81,8 @@ extension Layering {
             shell("Planning"), shell("Providers"), shell("Provisioning"),
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
-            shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),
-            shell("LocalUI"),
+            shell("AgentRuntime"), shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"),
+            shell("ImageBuilder"), shell("LocalUI"),
 
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
             shell("Diagnostics"),

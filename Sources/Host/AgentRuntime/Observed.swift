@@ -1,7 +1,7 @@
 import Synchronization
 
 /// A value that several tasks share, and whose changes they can wait for.
-final class Observed<Value: Sendable>: Sendable {
+public final class Observed<Value: Sendable>: Sendable {
     private struct State {
         var value: Value
         var waiters: [Int: AsyncStream<Void>.Continuation] = [:]
@@ -10,18 +10,18 @@ final class Observed<Value: Sendable>: Sendable {
 
     private let state: Mutex<State>
 
-    init(_ value: Value) { state = Mutex(State(value: value)) }
+    public init(_ value: Value) { state = Mutex(State(value: value)) }
 
-    var value: Value { state.withLock { $0.value } }
+    public var value: Value { state.withLock { $0.value } }
 
-    func change<Output: Sendable>(_ body: (inout Value) -> Output) -> Output {
+    public func change<Output: Sendable>(_ body: (inout Value) -> Output) -> Output {
         let (output, waiters) = state.withLock { (body(&$0.value), Array($0.waiters.values)) }
         for waiter in waiters { waiter.yield() }
         return output
     }
 
     /// Returns when the value meets a condition, or the task is cancelled.
-    func wait(until isMet: (Value) -> Bool) async {
+    public func wait(until isMet: (Value) -> Bool) async {
         let (changes, continuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let id = state.withLock { state in
             state.lastWaiter += 1
