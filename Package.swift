@@ -468,7 +468,7 @@ let package = Package(
                 "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
                 "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
                 "HostStateMachine", "LocalUI", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
-                "AgentRuntime", "Snapshots", logging,
+                "AgentRuntime", "Disruption", "Snapshots", logging,
             ]),
         tests("Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
@@ -500,7 +500,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "ResourceStore", "HubSync", "Revisions", "HostAgent", "HostRegistration",
-                "TestKubernetes", "TestSupport", logging,
+                "AgentRuntime", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Hub/HubTests",

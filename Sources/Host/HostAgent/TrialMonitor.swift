@@ -1,10 +1,12 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
 
 /// The agent's side of the supervision of a trial by the system's first program, `init`. That restarts a machine on
 /// trial unless the agent shows that it runs, and leaves a note on how far the boot got.
-struct TrialMonitor: Sendable {
+struct TrialMonitor: Component {
+    let name = "trial monitor"
     /// Exists from the start of a trial boot until the slot is committed.
     private static let trial = "/run/corbel-trial"
     /// `init` removes it once in each validation timeout, and restarts the machine if it is missing.
@@ -15,11 +17,13 @@ struct TrialMonitor: Sendable {
 
     let effects: HostEffects
     let record: HostRecordFiles
+    var isCommitted: @Sendable () async -> Bool = { false }
+    var interval: Duration? = .seconds(5)
 
     /// Contains `started`, or `agent` once the agent has failed.
     private var note: String { record.directory + "/trial-boot" }
 
-    /// Returns how the last boot on trial ended. Call it before ``run(isCommitted:)``, which removes the note.
+    /// Returns how the last boot on trial ended. Call it before the first pass, which may remove the note.
     func lastFailedBoot() async -> FailedBoot {
         let status = await word(in: Self.watchdogStatus).flatMap { Int($0) } ?? 0
         if status & Self.resetByWatchdog != 0 { return .watchdog }
@@ -27,15 +31,13 @@ struct TrialMonitor: Sendable {
         return word == "agent" ? .withoutAgent : .restarted
     }
 
-    /// Runs until it is cancelled.
-    func run(isCommitted: @Sendable () async -> Bool) async throws {
-        while try await effects.files.exists(Self.trial), await !isCommitted() {
-            try await effects.files.writeDurably(Self.signOfLife, [], mode: 0o600)
-            try await effects.time.sleep(for: .seconds(5))
+    mutating func reconcile() async throws {
+        if try await effects.files.exists(Self.trial), await !isCommitted() {
+            return try await effects.files.writeDurably(Self.signOfLife, [], mode: 0o600)
         }
         try await effects.files.remove(Self.trial)
         try await effects.files.remove(note)
-        await Signal().wait()
+        interval = nil
     }
 
     /// Returns the content of a file without white space; `nil` if it cannot be read.

@@ -36,7 +36,7 @@ struct APIServerReadinessTests {
         let prober = APIServerProber(access: host.site, time: host.time)
         func backends() async -> [String] { await prober.access.directory.backends().map(\.host) }
         await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await prober.run() }
+            group.addTask { try await host.run([prober]) }
             await host.time.waitForSleeper()
             #expect(await backends() == ["192.0.2.12", "192.0.2.11"])
             for _ in 0..<2 { await host.time.advance(by: .seconds(1)) }
@@ -64,7 +64,7 @@ struct APIServerReadinessTests {
             registration: try await access.hub.register(), effects: host.effects, hub: access.hub,
             directory: access.directory, access: access, logger: host.logger)
         await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await finder.run() }
+            group.addTask { try await host.run([finder]) }
             await host.time.waitForSleeper()
             endpoints.withLock { $0.append("192.0.2.13:6443") }
             await host.time.advance(by: .seconds(5))

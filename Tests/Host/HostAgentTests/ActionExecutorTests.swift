@@ -14,6 +14,18 @@ struct ActionExecutorTests {
         HostState(revision: "r-\(version)", osVersion: "1", osImage: "os:1", osDigest: "", kubernetesVersion: version)
     }
 
+    /// Returns the local copy of the settings of `state("1.33.6")`.
+    private func settings(_ role: HostPool.Role = .worker) -> JSONValue {
+        ["revision": "r-1.33.6", "distribution": "kubeadm", "cluster": "shop-1", "role": .string(role.rawValue)]
+    }
+
+    /// Returns the programs of a host that has no network interfaces.
+    private func commands(ofKubernetes version: String) -> RecordedCommands {
+        RecordedCommands {
+            CommandResult(.exited(0), output: Array(($0.program == "ip" ? "[]" : "Kubernetes v\(version)").utf8))
+        }
+    }
+
     /// Records its writes among the commands.
     private struct RecordedBootLoader: BootLoader {
         let commands: RecordedCommands
@@ -56,7 +68,8 @@ struct ActionExecutorTests {
 
     @Test("With spec.fips, a host joins and accepts a new system only in FIPS mode", arguments: [nil, "0\n", "1\n"])
     func requiresFIPSKernel(mode: String?) async throws {
-        let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "fips": true]
+        var settings = settings()
+        settings["fips"] = true
         var files = ["/var/lib/corbel/settings.json": settings.encodedText]
         files["/proc/sys/crypto/fips_enabled"] = mode
         let operations: [HostAction.Operation] = [
@@ -64,7 +77,7 @@ struct ActionExecutorTests {
         ]
         for operation in operations {
             // The check of the version is the next one, and ends the operation.
-            let host = try TestHost(files: files, commands: RecordedCommands(.exited(0), output: "Kubernetes v1.34.0"))
+            let host = try TestHost(files: files, commands: commands(ofKubernetes: "1.34.0"))
             let failure = await #expect(throws: HostFailure.self) {
                 _ = try await host.executor.perform(operation) { _ in }
             }
@@ -190,7 +203,7 @@ struct ActionExecutorTests {
         let executor = host.executor
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.34.2"), to: state("1.35.0"))
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await executor.runReconcileStage() }
+            group.addTask { try await host.run([ReconcileStageController(executor: executor)]) }
             #expect(await host.time.waitForSleepers(1))
             host.time.pass(.seconds(3599))
             group.addTask { _ = try await executor.perform(.runSteps(upgrade)) { _ in } }
@@ -295,23 +308,22 @@ struct ActionExecutorTests {
 
     @Test("What kubeadm writes during a join is on the disk before kubeadm has finished")
     func syncsDuringJoin() async throws {
-        let settings: JSONValue = [
-            "distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join",
-            "join": ["tokens": ["*": ".."], "issuer": "192.0.2.11", "issuedAt": "2026-01-01T00:00:00Z"],
-        ]
-        let files = [
-            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",
-            "/var/lib/corbel/settings.json": settings.encodedText,
-        ]
+        let join: JSONValue = ["tokens": ["*": ".."], "issuer": "192.0.2.11", "issuedAt": "2026-01-01T00:00:00Z"]
+        let data = ["value": settings(), "join": join].mapValues { Base64.encode($0.encoded) }
+        let files = ["/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA"]
         let isRegistered = Mutex(false)
-        let host = try TestHost(
-            files: files, commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.6")
+        var host = try TestHost(
+            files: files, commands: commands(ofKubernetes: "1.33.6")
         ) { request in
+            if request.url.contains("/secrets/") { return HTTPResponse(["data": JSONValue(data)]) }
+            if request.url.contains("/clusterrevisions/") { return HTTPResponse(["spec": ["distribution": "kubeadm"]]) }
             if request.url.hasSuffix("/readyz") { return HTTPResponse(status: 200) }
             guard isRegistered.withLock({ $0 }) else { throw StatusError(.notFound, "there is no such node") }
             return HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
         }
-        async let done = host.executor.perform(.runSteps(.bootstrap(state("1.33.6")))) { _ in }
+        host.hasOwner = true
+        let executor = host.executor
+        async let done = executor.perform(.runSteps(.bootstrap(state("1.33.6")))) { _ in }
         // One task waits for the node to register, the other for the next sync.
         #expect(await host.time.waitForSleepers(2))
         let count = host.commands.lines.count { $0 == "sync" }
@@ -325,10 +337,9 @@ struct ActionExecutorTests {
 
     @Test("A Kubernetes version other than the revision's fails every task, but the agent still starts")
     func failsOnVersionMismatch() async throws {
-        let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join"]
         let host = try TestHost(
-            files: ["/var/lib/corbel/settings.json": settings.encodedText],
-            commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.7"))
+            files: ["/var/lib/corbel/settings.json": settings().encodedText],
+            commands: commands(ofKubernetes: "1.33.7"))
         let target = state("1.33.6")
         let tasks: [HostAction.Operation] = [
             .applyConfiguration(target, at: .task(restartsNode: true)), .runSteps(.bootstrap(target)),
@@ -352,10 +363,10 @@ struct ActionExecutorTests {
         ]
             as [(ConfigurationOccasion, [String])])
     func restartsNode(_ occasion: ConfigurationOccasion, _ restarted: [String]) async throws {
-        let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker"]
+        let settings = settings()
         let host = try TestHost(
             files: ["/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/corbel/settings.json": settings.encodedText],
-            commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.6"))
+            commands: commands(ofKubernetes: "1.33.6"))
         for _ in 1...2 {
             _ = try await host.executor.perform(.applyConfiguration(state("1.33.6"), at: occasion)) { _ in }
             #expect(host.restarts.names == restarted, "the second configuration is the same")
@@ -381,7 +392,7 @@ struct ActionExecutorTests {
             let output = command.program == "ip" ? interfaces : "Kubernetes v1.33.6"
             return CommandResult(.exited(0), output: Array(output.utf8))
         }
-        let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": .string(role.rawValue)]
+        let settings = settings(role)
         var files = ["/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/corbel/settings.json": settings.encodedText]
         files["/var/lib/corbel/datastore-members"] = members
         var host = try TestHost(files: files, commands: commands) { _ in

@@ -74,19 +74,19 @@ struct CertificateReaderTests {
                 "/var/lib/corbel/settings.json": settings.encodedText,
                 "/etc/kubernetes/pki/apiserver.crt": try Self.issue(300).text,
             ], commands: commands)
-        let watcher = CertificateWatcher(
+        let checker = CertificateChecker(
             effects: host.effects, record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
         let state = HostState(revision: "r", osVersion: "1", osImage: "os:1", osDigest: "", kubernetesVersion: "1.33.6")
         let renewal = HostAction.Operation.renewCertificates(state, within: .seconds(600))
-        #expect(try await watcher.check()?.remaining != .zero)
+        #expect(try await checker.check()?.remaining != .zero)
         await #expect(throws: HostFailure.self) {
             _ = try await host.executor.perform(.renewCertificates(state, within: nil)) { _ in }
         }
-        #expect(try await watcher.check()?.remaining == .zero)
+        #expect(try await checker.check()?.remaining == .zero)
         isCutOff.withLock { $0 = false }
         _ = try await host.executor.perform(renewal) { _ in }
         #expect(host.commands.lines.last == "sync", "the mark is removed once everything is on the disk")
-        #expect(try await watcher.check()?.remaining != .zero)
+        #expect(try await checker.check()?.remaining != .zero)
         let count = host.commands.lines.count
         _ = try await host.executor.perform(renewal) { _ in }
         #expect(host.commands.lines.count == count, "the renewal is complete")
@@ -96,10 +96,10 @@ struct CertificateReaderTests {
     func rereadsFiles() async throws {
         let host = try TestHost(files: ["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text])
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
-        try await record.save(settings: ["distribution": "kubeadm", "role": "control-plane"])
-        let watcher = CertificateWatcher(effects: host.effects, record: record)
+        try await record.save(settings: SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
+        let checker = CertificateChecker(effects: host.effects, record: record)
         let (events, feed) = AsyncStream.makeStream(of: HostEvent.self)
-        let task = Task { try await watcher.run { feed.yield($0) } }
+        let task = Task { try await host.run([CertificateReporter(checker: checker) { feed.yield($0) }]) }
         defer { task.cancel() }
         var received = events.makeAsyncIterator()
         func days() async -> Int? {

@@ -166,7 +166,7 @@ struct ContentCacheTests {
             #expect(try await site["a"].fetch(items[0]))
             let preloaded = PreloadedContent(
                 dataDirectory: "/data", files: MemoryFiles(["/data/content-is-preloaded": ""]))
-            let end = site.time.uptime + ContentKeeper.idleTime * 3
+            let end = site.time.uptime + ContentController.idleTime * 3
             try await keep(ContentPlan(), at: site, keepsAll: { try await preloaded.isKept(hasJoined: false) }) { _ in
                 site.time.uptime > end
             }
@@ -241,7 +241,7 @@ struct ContentCacheTests {
         until isMet: @escaping @Sendable (ContentStatus) async throws -> Bool
     ) async throws {
         let status = Mutex<ContentStatus?>(nil)
-        let keeper = ContentKeeper(
+        let keeper = ContentController(
             cache: site["a"], plan: { plan }, reported: { reported }, report: { new in status.withLock { $0 = new } },
             keepsAll: keepsAll, time: site.time, logger: site.logger)
         let observe: @Sendable () async throws -> Void = {

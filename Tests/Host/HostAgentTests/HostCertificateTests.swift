@@ -70,7 +70,7 @@ extension AccessIssuerTests {
             try await access.directory.learn(address)
             let requester = HostCertificateRequester(
                 registration: try await access.hub.register(), access: access, logger: host.logger)
-            for _ in 0..<2 { try await requester.renewIfDue() }
+            for _ in 0..<2 { try await requester.reconcile() }
             #expect(host.httpClient.calls.count == 2)
 
             let identity = try #require(try await access.peerIdentity())

@@ -1,3 +1,4 @@
+import Disruption
 import Effects
 import HostStateMachine
 import TestSupport
@@ -53,7 +54,7 @@ struct HostRecordFilesTests {
 
     @Test("A snapshot leaves room for etcd itself")
     func snapshotLeavesReserve() async throws {
-        let files = MemoryFiles(freeBytes: HostRecordFiles.reserve + 10)
+        let files = MemoryFiles(freeBytes: DiskBudget.reserve + 10)
         _ = try await record(files).preparePath(forSnapshot: "a", of: 10)
         let error = await #expect(throws: EffectError.self) {
             _ = try await record(files).preparePath(forSnapshot: "a", of: 11)

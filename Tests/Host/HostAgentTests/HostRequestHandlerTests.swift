@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
@@ -92,7 +93,7 @@ struct HostRequestHandlerTests {
         let handler = try await requests(on: host, nil)
         handler.hub.session.push(TestHost.greeting(requests: ["restart": Self.restart]))
         // Cancelled at the end of the test.
-        async let _ = handler.run()
+        async let _ = host.run(handler.all)
         for _ in 0..<2 { await host.time.advance(by: .seconds(30), withSleepers: 1) }
         try await until { Self.responseCount(from: host) == 3 }
         // A handler that paused for a fourth attempt would not get to the next request.
@@ -109,7 +110,7 @@ struct HostRequestHandlerTests {
         let greeting = TestHost.greeting(requests: ["restart": Self.restart])
         handler.hub.session.push(greeting)
         // Cancelled at the end of the test.
-        async let _ = handler.run()
+        async let _ = host.run(handler.all)
         await host.time.waitForSleeper()
         handler.hub.session.change { $0.end(with: Self.noLink) }
         #expect(handler.hub.session.value.instructions?.requests == nil, "no attempt is used up without a session")
@@ -126,7 +127,7 @@ struct HostRequestHandlerTests {
         let logs: JSONValue = ["id": "2", "sinceSeconds": 600]
         handler.hub.session.push(TestHost.greeting(requests: ["logs": logs, "restart": Self.restart]))
         // Cancelled at the end of the test.
-        async let _ = handler.run()
+        async let _ = host.run(handler.all)
         try await until { try await host.power.bootID() == "boot-2" }
     }
 

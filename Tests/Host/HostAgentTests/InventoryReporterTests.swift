@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -31,17 +32,9 @@ struct InventoryReporterTests {
 
     /// Runs the reporter during `body`.
     private func running(_ reporter: InventoryReporter, _ body: () async throws -> Void) async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask {
-                do {
-                    try await reporter.run()
-                } catch is CancellationError {
-                    // Cancelled at the end of the test.
-                }
-            }
-            try await body()
-            group.cancelAll()
-        }
+        // Cancelled at the end.
+        async let _ = ComponentRuntime(time: reporter.effects.time, logger: RecordedLog().logger).run([reporter])
+        try await body()
     }
 
     @Test("The report contains the slot, the boot ID and the size of the machine")
@@ -87,13 +80,13 @@ struct InventoryReporterTests {
         }
     }
 
-    @Test("A permanent error from the hub ends the reporter, which the agent then restarts")
+    @Test("An error from the hub fails the pass")
     func throwsOnPermanentError() async throws {
         let host = try TestHost(files: Self.files) { _ in
             HTTPResponse(StatusError(.forbidden, "not yours").json, status: 403)
         }
-        let reporter = try await reporter(host)
-        let error = await #expect(throws: StatusError.self) { try await reporter.run() }
+        var reporter = try await reporter(host)
+        let error = await #expect(throws: StatusError.self) { try await reporter.reconcile() }
         #expect(error?.reason == .forbidden)
     }
 }

@@ -35,7 +35,9 @@ struct JoinPublisherTests {
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
         let publisher = JoinPublisher(
             namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: host.logger)
-        try await runTogether([publisher.run, { [time = host.time] in await time.waitForSleeper() }])
+        try await runTogether([
+            { try await host.run([publisher]) }, { [time = host.time] in await time.waitForSleeper() },
+        ])
         let text = held.withLock { $0["data", "worker"]?.stringValue }
         let bytes = try #require(text.flatMap(Base64.decode))
         let tokens = try JoinMaterial(json: try JSONValue(parsing: bytes)).tokens?.byHost
@@ -62,7 +64,9 @@ struct JoinPublisherTests {
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
         let publisher = JoinPublisher(
             namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: host.logger)
-        try await runTogether([publisher.run, { [time = host.time] in await time.advance(by: .seconds(2)) }])
+        try await runTogether([
+            { try await host.run([publisher]) }, { [time = host.time] in await time.advance(by: .seconds(2)) },
+        ])
         #expect(host.commands.lines.count == 2)
         for (role, count) in [("worker", 0), ("control-plane", 1)] {
             let text = held.withLock { $0["data", role]?.stringValue }
@@ -93,9 +97,13 @@ struct JoinPublisherTests {
         let publisher = JoinPublisher(
             namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: log.logger)
         try await runTogether([
-            publisher.run, { [time = host.time] in for _ in 0..<3 { await time.advance(by: .seconds(2)) } },
+            { try await host.run([publisher], logger: log.logger) },
+            { [time = host.time] in for _ in 0..<3 { await time.advance(by: .seconds(2)) } },
         ])
         #expect(host.commands.lines.count == 4)
-        #expect(log.messages == ["cannot publish join material error=kubeadm kubeconfig user: ca.key is missing"])
+        #expect(
+            log.messages == [
+                "a component has failed component=join material error=kubeadm kubeconfig user: ca.key is missing"
+            ])
     }
 }

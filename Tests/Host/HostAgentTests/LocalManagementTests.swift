@@ -1,3 +1,4 @@
+import AgentRuntime
 import Bundles
 import CorbelAPI
 import Effects

@@ -61,7 +61,10 @@ struct PivotImportSiteTests {
         let importer = PivotImporter(
             registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
             hub: hub, machine: machine, access: host.site, logger: log.logger)
-        try await runTogether([importer.run, { [time = host.time] in await time.waitForSleeper() }])
+        try await runTogether([
+            { try await host.run([importer], logger: log.logger) },
+            { [time = host.time] in await time.waitForSleeper() },
+        ])
         let report = try #require(
             host.httpClient.calls.first { $0.method == "POST" && $0.url.contains("/pivot/") }, "\(log.messages)")
         #expect(try JSONValue(parsing: report.body)["importedDigest"]?.stringValue == bundle.digest)

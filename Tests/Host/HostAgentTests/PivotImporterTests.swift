@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HubSync
@@ -103,7 +104,7 @@ struct PivotImporterTests {
             registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
             hub: hub, machine: machine ?? Self.machine(of: host), access: host.site, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try? await importer.run() }
+            group.addTask { try? await host.run([importer]) }
             #expect(await host.time.waitForSleepers(1))
             try await body()
             group.cancelAll()

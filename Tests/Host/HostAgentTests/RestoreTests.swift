@@ -113,7 +113,7 @@ struct RestoreTests {
         let key = try await site.create(cluster, by: "test").key
         try await ScratchDirectory.with { directory in
             let host = try SnapshotHost(directory)
-            let driller = RestoreDriller(
+            let driller = RestoreDrillController(
                 namespace: namespace, configuration: host.configuration, effects: host.effects,
                 snapshots: host.snapshots, site: { site }, logger: host.base.logger)
             func drill(after days: Int) async throws -> RestoreDrill? {

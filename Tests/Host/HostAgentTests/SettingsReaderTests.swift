@@ -17,6 +17,8 @@ struct SettingsReaderTests {
         let isReachable = Mutex(true)
         let distribution = Mutex("kubeadm")
         let signer = Mutex(Signer())
+        /// The keys in the cluster's spec. Every revision has the key `old`.
+        let allowedKeys = Mutex(["old", "new"])
         /// The revision that it returns for every name; `nil` for the right one.
         let replayed = Mutex<String?>(nil)
 
@@ -24,7 +26,10 @@ struct SettingsReaderTests {
             guard isReachable.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "no connection") }
             let name = request.url.split(separator: "/").last.map(String.init) ?? ""
             if request.url.contains("/secrets/") {
-                let value: JSONValue = ["cluster": "edge", "role": "worker", "mode": "Join"]
+                let value: JSONValue = [
+                    "cluster": "edge", "role": "worker", "mode": "Join",
+                    "access": ["sshAuthorizedKeys": JSONValue(allowedKeys.withLock { $0 })],
+                ]
                 return HTTPResponse([
                     "apiVersion": "v1", "kind": "Secret", "metadata": ["name": .string(name)],
                     "data": ["value": .string(Base64.encode(value.encoded))],
@@ -35,6 +40,7 @@ struct SettingsReaderTests {
             revision.spec = [
                 "clusterName": "edge", "distribution": .string(distribution.withLock { $0 }),
                 "layers": [["type": "os", "valuesTree": ["stages": stages]]],
+                "settings": ["sshAuthorizedKeys": ["old"]],
             ]
             let content = revision.signedBytes(as: revision.key)
             revision.objectSignature = Base64.encode(try signer.withLock { try $0.sign(content) })
@@ -60,19 +66,17 @@ struct SettingsReaderTests {
         node?.stages.profile?["network"]?.arrayValue?.first?["name"]?.stringValue
     }
 
-    @Test("Keys that the owner has removed do not return with a rollback")
-    func savesUserDataInAllCopies() async throws {
+    @Test("A new key waits for its revision, and a removed one does not return with a rollback")
+    func limitsAccessInAllCopies() async throws {
         let owner = FakeOwner()
         let reader = try reader(owner)
         for revision in ["r1", "r2"] { _ = try await reader.node(for: Self.state(revision)) }
-        try await reader.save(userData: ["sshAuthorizedKeys": ["old"]])
         #expect(try await reader.lastNode()?.administratorKeys == ["old"])
-        let current = try #require(try await reader.fetchUserData())
-        #expect(try await reader.savedUserData() != current)
+        owner.allowedKeys.withLock { $0 = ["new"] }
+        try await reader.save(access: try #require(try await reader.fetchAccess()))
+        #expect(try await reader.lastNode()?.administratorKeys == [])
         owner.isReachable.withLock { $0 = false }
-        #expect(try await reader.node(for: Self.state("r1"))?.administratorKeys == ["old"])
-        try await reader.save(userData: current)
-        #expect(try await reader.node(for: Self.state("r2"))?.administratorKeys == [])
+        #expect(try await reader.node(for: Self.state("r1"))?.administratorKeys == [])
     }
 
     @Test("A host whose owner is unreachable rolls back to its earlier settings, whatever it has had since")

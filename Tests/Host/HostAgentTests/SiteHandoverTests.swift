@@ -27,8 +27,8 @@ struct SiteHandoverTests {
     ) async throws {
         let leader = try await host.leader()
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await leader.run() }
-            try await until { site.lease.annotations[EndpointHolder.termAnnotation] != nil }
+            group.addTask { try await host.run(leader.components) }
+            try await until { site.lease.annotations[EndpointController.termAnnotation] != nil }
             try await body(&group)
             group.cancelAll()
         }
@@ -51,7 +51,7 @@ struct SiteHandoverTests {
         try await whileLeading(old) { group in
             let gate = Signal()
             site.patchGate.withLock { $0 = gate }
-            group.addTask { try await successor.run() }
+            group.addTask { try await new.run(successor.components) }
             try await until { new.httpClient.calls.contains { $0.url.contains("watch=true") } }
             group.addTask { try await power.reboot() }
             // No time passes on the successor.
@@ -61,7 +61,7 @@ struct SiteHandoverTests {
             #expect(old.addressChanges == [taken] && old.balancer.listeners.count == 1)
             #expect(try await power.bootID() == "boot-1")
             gate.send()
-            try await until { site.lease.annotations[EndpointHolder.termAnnotation] == "\(site.lease.transitions)" }
+            try await until { site.lease.annotations[EndpointController.termAnnotation] == "\(site.lease.transitions)" }
             old.time.pass(.milliseconds(100))
             try await until { try await power.bootID() == "boot-2" }
             #expect(old.addressChanges == [taken, deleted])
@@ -159,7 +159,7 @@ struct SiteHandoverTests {
         let ending = Signal()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await agent.run(until: ending) }
-            try await until { site.lease.annotations[EndpointHolder.termAnnotation] != nil }
+            try await until { site.lease.annotations[EndpointController.termAnnotation] != nil }
             try await until { host.balancer.listeners.count == 3 }
             ending.send()
             try await until { site.lease.holder.isEmpty }

@@ -43,8 +43,12 @@ struct SiteLeaderTests {
             throw StatusError(.internalError, "the API server is shutting down")
         }
         let leader = try await host.leader()
-        // An error that ended the term would end `leader.run` too.
-        try await runTogether([leader.run, { try await host.passTime { attempts.load(ordering: .relaxed) >= 2 } }])
+        async let _ = host.run(leader.components)
+        try await host.passTime { attempts.load(ordering: .relaxed) >= 2 }
+        let isReleased = try host.httpClient.calls.contains {
+            try $0.method == "PUT" && Lease(json: JSONValue(parsing: $0.body)).holder != TestHost.name
+        }
+        #expect(!isReleased && host.leadership.term != nil)
     }
 
     @Test("The controllers run even if the site rejects its users' roles")
@@ -54,12 +58,8 @@ struct SiteLeaderTests {
         let isCalled: @Sendable (String) -> Bool = { [httpClient = host.httpClient] part in
             httpClient.calls.contains { $0.url.contains(part) }
         }
-        // Only the reconcilers read machines. If the leader fails, so does this.
-        try await runTogether([
-            leader.run,
-            {
-                while !isCalled("/clusterroles/") || !isCalled("/machines?"), !Task.isCancelled { await Task.yield() }
-            },
-        ])
+        async let _ = host.run(leader.components)
+        // Only the reconcilers read machines.
+        try await until { isCalled("/clusterroles/") && isCalled("/machines?") }
     }
 }

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ContentStore
 import CorbelAPI
 import Effects
@@ -55,6 +56,8 @@ struct TestHost {
     /// The state of every service, whatever is done to it.
     let services: ServiceState
     let restarts = RecordedRestarts()
+    /// Whether the executor requests settings, instead of using only their local copies.
+    var hasOwner = false
 
     init(
         files: [String: String] = [:],
@@ -97,8 +100,8 @@ struct TestHost {
         SiteHandover(hostName: Self.name, leadership: leadership, directory: directory, time: time)
     }
 
-    func holder(logger: Logger) -> EndpointHolder {
-        EndpointHolder(
+    func holder(logger: Logger) -> EndpointController {
+        EndpointController(
             namespace: "default", ownAddress: Self.address, effects: effects, directory: directory,
             leadership: leadership, logger: logger)
     }
@@ -107,7 +110,13 @@ struct TestHost {
         let hub = hub
         return SiteLeader(
             registration: try await hub.register(), effects: effects, hub: hub, access: site,
-            leadership: leadership, holder: holder(logger: logger), layerContent: { _ in [] }, logger: logger)
+            leadership: leadership, holder: holder(logger: logger), layerContent: { _ in [] },
+            runtime: ComponentRuntime(time: time, logger: logger), logger: logger)
+    }
+
+    /// Runs components until it is cancelled.
+    func run(_ components: [any Component], logger: Logger? = nil) async throws {
+        try await ComponentRuntime(time: effects.time, logger: logger ?? self.logger).run(components)
     }
 
     /// The commands that added or removed an address, without immediate repetitions.
@@ -139,11 +148,15 @@ struct TestHost {
 
     var executor: ActionExecutor {
         let record = HostRecordFiles(directory: configuration.dataDirectory, files: files)
+        let client = hasOwner ? KubeClient(server: configuration.hubURL, httpClient: httpClient, registry: .hub) : nil
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record,
             images: images(hub: RegistryClient(url: configuration.hubURL, http: httpClient)),
-            settings: SettingsReader(configuration: configuration, record: record, owner: { nil }), site: site,
-            logger: logger)
+            settings: SettingsReader(
+                configuration: configuration, record: record, owner: { client.map { ($0, "default", nil) } }),
+            site: site,
+            trials: SiteTrials(configuration: configuration, effects: effects, hub: hub, logger: logger), logger: logger
+        )
     }
 
     var steps: StepRunner {

@@ -1,4 +1,5 @@
 import APIServer
+import AgentRuntime
 import CorbelAPI
 import Effects
 import EffectsLinux

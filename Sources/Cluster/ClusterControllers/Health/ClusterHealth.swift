@@ -25,7 +25,7 @@ struct ClusterHealth {
             hosts.compactMap(Self.databaseSize),
             hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
-            hosts.compactMap(Self.stages), Self.endpoint(scope), snapshots,
+            hosts.compactMap(Self.stages), hosts.compactMap(Self.components), Self.endpoint(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [], hosts.compactMap(\.clockFinding),
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
@@ -119,6 +119,13 @@ struct ClusterHealth {
 
     private static func stages(_ host: HostMachine) -> Finding? {
         host.stageFailure.map { Finding(level: .yellow, reason: .stageFailed, message: "\(host.hostName): \($0)") }
+    }
+
+    private static func components(_ host: HostMachine) -> Finding? {
+        let failures = host.failingComponents
+        guard !failures.isEmpty else { return nil }
+        let message = "the agent of \(host.hostName): \(failures.summary)"
+        return Finding(level: .yellow, reason: .componentFailing, message: message)
     }
 
     private static func endpoint(_ scope: ClusterScope) -> [Finding] {

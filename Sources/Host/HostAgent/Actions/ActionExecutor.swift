@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Datastores
 import Distributions
@@ -27,7 +28,7 @@ struct ActionExecutor: Sendable {
         get async throws { try await effects.datastore(at: configuration.address) }
     }
 
-    private var certificates: CertificateWatcher { CertificateWatcher(effects: effects, record: record) }
+    private var certificates: CertificateChecker { CertificateChecker(effects: effects, record: record) }
 
     var stages: StageOccasions {
         StageOccasions(effects: effects, dataDirectory: configuration.dataDirectory, logger: logger)
@@ -221,17 +222,6 @@ struct ActionExecutor: Sendable {
         try await steps.run(node.distribution.confirmVersion(node.specification))
     }
 
-    /// Runs the `reconcile` stage once an hour, until it is cancelled. A host without a cluster also runs it at once,
-    /// since it applies no configuration when its agent starts.
-    func runReconcileStage() async throws {
-        try await stages.waitForBoot()
-        if try await !record.hasSettings() { try await reconcile() }
-        while true {
-            try await effects.time.sleep(for: .seconds(3600))
-            try await reconcile()
-        }
-    }
-
     /// Runs the `reconcile` stage, and reconciles users and keys, with the settings that the host last had.
     func reconcile() async throws {
         try await exclusively {
@@ -249,7 +239,10 @@ struct ActionExecutor: Sendable {
         switch procedure {
         case .bootstrap(let state, let restore):
             // The host's own properties may have reached it together with this task.
-            if let id = site.hub.session.value.instructions?.task?.parameters.site, try await !record.hasSettings() {
+            let session = site.hub.session.value
+            if session.hostVersion != nil, let id = session.instructions?.task?.parameters.site,
+                try await !record.hasSettings()
+            {
                 try await trials.apply(assignment: id)
             }
             let node = try await requiredSettings(state)

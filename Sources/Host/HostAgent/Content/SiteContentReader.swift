@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import HostStateMachine

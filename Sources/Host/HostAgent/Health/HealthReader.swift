@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Datastores
@@ -15,6 +16,7 @@ struct HostObservation: Sendable, Hashable {
     var datastore: DatastoreStatus?
     /// The API server on this host; `nil` if there is none.
     var apiServer: APIServerAddress?
+    var failingComponents: [ComponentFailure] = []
 }
 
 /// Checks the health of the host and of its cluster. A signal that cannot be read is unknown, not failing.

@@ -1,4 +1,5 @@
 import APIMachinery
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -6,7 +7,8 @@ import HubSync
 import ResourceClient
 
 /// Reports the host's agent version, boot, operating system and size to the hub, if its EdgeHost shows others.
-struct InventoryReporter: Sendable {
+struct InventoryReporter: Component {
+    let name = "inventory"
     let registration: HostRegistrationRecord
     let facts: HostFacts
     let effects: HostEffects
@@ -16,25 +18,27 @@ struct InventoryReporter: Sendable {
     /// The granularity in bytes of the reported room for images, so that small changes cause no write.
     private static let roomStep: Int64 = 256 << 20
 
-    /// Runs until it is cancelled. It checks once an hour, and whenever the EdgeHost changes: the hub may have been
-    /// restored from a backup. It also reports when the files change that an OS upgrade would discard.
-    func run() async throws {
-        var reported: (patch: EdgeHost, version: String?)?
-        while true {
-            let (patch, version) = (try await statusPatch(), hub.session.value.instructions?.resourceVersion)
-            do {
-                if reported?.patch != patch || reported?.version != version { try await report(patch) }
-                reported = (patch, version)
-                try await runTogether([
-                    { try await effects.time.sleep(for: .seconds(3600)) },
-                    { try await waitForDiscardedFiles(otherThan: patch.inventory) },
-                    { await hub.session.wait { $0.instructions?.resourceVersion != version } },
-                ])
-                try Task.checkCancellation()
-            } catch let error as StatusError where error.isTransient {
-                try await effects.time.sleep(for: max(.seconds(5), error.retryAfter ?? .zero))
-            }
+    /// The last complete reading, and its uptime.
+    var inventory: (patch: EdgeHost, uptime: Duration)?
+    var reported: (patch: EdgeHost, version: String?)?
+
+    /// The hub may have been restored from a backup.
+    var inputs: [Input] { [Input(hub.session) { $0.instructions?.resourceVersion }] }
+    let interval: Duration? = .seconds(60)
+
+    /// Reads everything once an hour and when the EdgeHost changes, and in between only the files that an OS upgrade
+    /// would discard.
+    mutating func reconcile() async throws {
+        let (now, version) = (effects.time.uptime, hub.session.value.instructions?.resourceVersion)
+        if inventory.map({ now - $0.uptime >= .seconds(3600) }) ?? true || reported?.version != version {
+            inventory = (try await statusPatch(), now)
+        } else if let known = inventory?.patch.inventory {
+            let current = await addingDiscardedFiles(to: known)
+            inventory?.patch.inventory = current
         }
+        guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
+        try await report(patch)
+        reported = (patch, version)
     }
 
     private func report(_ patch: EdgeHost) async throws {
@@ -55,11 +59,11 @@ struct InventoryReporter: Sendable {
             $0.version = content?.version
             $0.digest = content?.digest
         }
-        patch.inventory = try await inventory()
+        patch.inventory = try await readInventory()
         return patch
     }
 
-    private func inventory() async throws -> HostInventory {
+    private func readInventory() async throws -> HostInventory {
         var inventory = try await effects.files.hardware()
         inventory.architecture = Architecture.local
         inventory.installationPath = await text(at: "\(record.directory)/\(AgentMode.markerFile)")
@@ -83,13 +87,6 @@ struct InventoryReporter: Sendable {
         }
         completed.discardedFileCount = files.count
         return completed
-    }
-
-    private func waitForDiscardedFiles(otherThan reported: HostInventory) async throws {
-        if reported.discardedFileCount == nil { return await Signal().wait() }
-        repeat {
-            try await effects.time.sleep(for: .seconds(60))
-        } while await addingDiscardedFiles(to: reported) == reported
     }
 
     private func containerdVersion() async -> String? {

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Effects
@@ -19,6 +20,7 @@ actor SystemLink {
         var repair: HostTaskStatus?
         var hold: UpdateHold?
         var site = SiteReport()
+        var failingComponents: [ComponentFailure] = []
 
         /// The hub limits the size of the status, and all hosts without a cluster share a budget for writes.
         init(_ report: HostReport, taskID: String?, refusal: HostTaskStatus?) {
@@ -46,6 +48,8 @@ actor SystemLink {
     /// The ID of the last standalone task. One that is past its gate continues after the hub has withdrawn it.
     private var taskID: String?
     private var isSiteTask = false
+    /// The spec that the state machine has.
+    private var known: HostSpec?
     /// Why the assigned repair was not passed on.
     private var refusal: HostTaskStatus?
     /// What the EdgeHost showed at a version. The hub may return from a backup, without the last report.
@@ -66,27 +70,23 @@ actor SystemLink {
         self.logger = logger
     }
 
-    /// Runs until it is cancelled. It makes a request only when there is something new to report.
-    func run(settings: SettingsReader, _ send: @Sendable (HostEvent) -> Void) async throws {
-        var known: HostSpec?
-        while true {
-            var spec = hub.session.value.instructions.map { HostSpec(task: $0.task) }
-            // As in maintenance, a task that is withdrawn before its gate starts again afterwards.
-            if await machine.updateHold != nil, let task = spec?.task, !task.isRepair {
-                (taskID, isSiteTask) = (task.id, task.parameters.site != nil)
-                spec = HostSpec()
-            }
-            if let spec, spec != known, await prepare(spec.task, in: settings) {
-                known = spec
-                if let task = spec.task, !task.isRepair {
-                    (taskID, isSiteTask) = (task.id, task.parameters.site != nil)
-                }
-                send(.standaloneSpecChanged(refusal == nil ? spec.on(.local) : HostSpec()))
-            }
-            await deliver()
-            try await time.sleep(for: .seconds(2))
+    /// Makes one pass. It makes a request only when there is something new to report.
+    func reconcile(settings: SettingsReader, _ send: @Sendable (HostEvent) -> Void) async {
+        var spec = hub.session.value.instructions.map { HostSpec(task: $0.task) }
+        // As in maintenance, a task that is withdrawn before its gate starts again afterwards.
+        if await machine.updateHold != nil, let task = spec?.task, !task.isRepair {
+            follow(task)
+            spec = HostSpec()
         }
+        if let spec, spec != known, await prepare(spec.task, in: settings) {
+            known = spec
+            if let task = spec.task, !task.isRepair { follow(task) }
+            send(.standaloneSpecChanged(refusal == nil ? spec.on(.local) : HostSpec()))
+        }
+        await deliver()
     }
+
+    private func follow(_ task: HostTask) { (taskID, isSiteTask) = (task.id, task.parameters.site != nil) }
 
     /// Saves the settings that a repair needs, or refuses it. Returns `false` if that has to be tried again.
     private func prepare(_ task: HostTask?, in settings: SettingsReader) async -> Bool {
@@ -135,6 +135,7 @@ actor SystemLink {
         guard time.uptime >= pausedUntil, let report = await machine.report else { return }
         var status = Status(report, taskID: taskID, refusal: refusal)
         status.hold = await machine.updateHold
+        status.failingComponents = await machine.failingComponents
         do {
             status.site = try await trials.report()
             if isSiteTask {
@@ -147,6 +148,7 @@ actor SystemLink {
             host.slots = status.slots
             host.address = address
             host.siteReport = status.site
+            host.failingComponents = status.failingComponents
             host.updateHold = status.hold
             host.outage = status.outage
             host.repairStatus = status.repair
@@ -158,4 +160,15 @@ actor SystemLink {
             logger.debug("cannot report the slots to the hub", metadata: ["error": "\(error)"])
         }
     }
+}
+
+/// Runs the passes of a ``SystemLink``.
+struct SystemController: Component {
+    let name = "host status"
+    let interval: Duration? = .seconds(2)
+    let link: SystemLink
+    let settings: SettingsReader
+    let send: @Sendable (HostEvent) -> Void
+
+    func reconcile() async { await link.reconcile(settings: settings, send) }
 }

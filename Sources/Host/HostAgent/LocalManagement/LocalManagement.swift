@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HubSync
@@ -12,7 +13,7 @@ final class LocalManagement: LocalHubControl {
     private static let importAttempts = 3
     static let missingHub = "this system has no hub: build it with `corbel image build --hub`"
 
-    let follower: PlacementFollower
+    let follower: PlacementController
     private let hub: LocalHub
     private let inbox: BundleInbox
     private let logger: Logger
@@ -32,7 +33,7 @@ final class LocalManagement: LocalHubControl {
         let hub = LocalHub(layout: LocalHubLayout(host: configuration), effects: effects)
         self.hub = hub
         self.logger = logger
-        follower = PlacementFollower(hub, logger: logger)
+        follower = PlacementController(hub, logger: logger)
         inbox = BundleInbox(dataDirectory: configuration.dataDirectory, files: effects.files)
     }
 
@@ -140,7 +141,7 @@ final class LocalManagement: LocalHubControl {
 
     func prepareRestore(with key: RecoveryKey) throws {
         try requireNoRestore()
-        guard status.role == nil else { throw PlacementFollower.alreadyLinked }
+        guard status.role == nil else { throw PlacementController.alreadyLinked }
         restoreKey.change { $0 = key }
     }
 
@@ -183,7 +184,7 @@ final class LocalManagement: LocalHubControl {
         await inboxLock.enter()
         defer { inboxLock.leave() }
         try requireNoRestore()
-        guard status.role == nil else { throw PlacementFollower.alreadyLinked }
+        guard status.role == nil else { throw PlacementController.alreadyLinked }
         let key = try requireRestoreKey()
         var decryptor = AgeDecryptor(.identity(key.identity))
         // A wrong key shows at once, and not after gigabytes.
@@ -225,7 +226,7 @@ final class LocalManagement: LocalHubControl {
         return try await hub.kubeconfig(ofCluster: name, for: user)
     }
 
-    private func isReady(_ state: PlacementFollower.State) -> Bool {
+    private func isReady(_ state: PlacementController.State) -> Bool {
         state.current == address && state.trial != .closed
     }
 
@@ -253,14 +254,12 @@ final class LocalManagement: LocalHubControl {
 
 extension LocalManagement {
     /// Runs until it is cancelled. The hub outlives it.
-    func run() async throws {
+    func run(in runtime: ComponentRuntime) async throws {
         try? await archive.cleanUp()
-        try await runTogether([
-            { try await self.supervise("local hub", self.follow) },
-            { try await self.supervise("hub balancer", self.balance) },
-            { try await self.supervise("bundle import", self.importBundles) },
-            { try await self.supervise("hub backup", self.runBackups) },
-            { try await self.supervise("hub restore") { try await self.perform(self.restore, self.restoreBackup) } },
+        try await runtime.run([
+            PlacementComponent(follower: follower, interval: Self.interval), Service("hub balancer", balance),
+            Service("bundle import", importBundles), Service("hub backup", runBackups),
+            Service("hub restore") { try await self.perform(self.restore, self.restoreBackup) },
         ])
     }
 
@@ -275,17 +274,6 @@ extension LocalManagement {
         }
         guard state.placement?.runsHub == true, let current = state.current, current != address else { return nil }
         return "the hub on \(current) is available, but not the one on this host"
-    }
-
-    private func supervise(_ component: String, _ body: () async throws -> Void) async throws {
-        try await keepRunning(component, time: effects.time, logger: logger, body)
-    }
-
-    private func follow() async throws {
-        while true {
-            try await follower.advance()
-            try await effects.time.sleep(for: Self.interval)
-        }
     }
 
     private func balance() async throws {
@@ -349,4 +337,13 @@ extension LocalManagement {
         logger.warning("cannot import a bundle", metadata: ["error": "\(failure)"])
         return .failed(failure)
     }
+}
+
+/// Runs the passes of the ``PlacementController``.
+private struct PlacementComponent: Component {
+    let name = "local hub"
+    let follower: PlacementController
+    let interval: Duration?
+
+    func reconcile() async throws { try await follower.advance() }
 }

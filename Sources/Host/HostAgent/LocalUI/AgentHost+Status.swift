@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -9,7 +10,6 @@ import ResourceClient
 struct AgentHost: LocalHost {
     /// How long a browser gets to load its next page, before a change that may end its connection.
     static let responseTime = Duration.seconds(2)
-    private static let screenInterval = Duration.seconds(10)
 
     enum Restart: Sendable { case agent, machine }
 
@@ -34,7 +34,7 @@ struct AgentHost: LocalHost {
     let effects: HostEffects
     let hub: HubLink
     let trials: SiteTrials
-    let clock: ClockKeeper
+    let clock: ClockController
     let localHub: (any LocalHubControl)?
     let logger: Logger
     let state = Observed(State())
@@ -81,26 +81,16 @@ struct AgentHost: LocalHost {
         await link.record(updateHold: state.value.hold)
     }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        try await runTogether([
-            { try await keepRunning("local UI", time: effects.time, logger: logger, serve) },
-            { try await keepRunning("screen", time: effects.time, logger: logger, showScreen) },
-            {
-                try await keepRunning(
-                    "site properties", time: effects.time, logger: logger, LocalEditController(trials: trials).run)
-            },
-            {
-                try await keepRunning(
-                    "overlay", time: effects.time, logger: logger, OverlayController(trials: trials).run)
-            },
-            { try await keepRunning("clock", time: effects.time, logger: logger, clock.run) },
-            { try await keepRunning("restarts", time: effects.time, logger: logger, restartOnRequest) },
-        ])
+    var components: [any Component] {
+        let always: [any Component] = [
+            clock, LocalEditController(trials: trials), OverlayController(trials: trials), ScreenController(host: self),
+            Service("restarts", restartOnRequest),
+        ]
+        guard let port = configuration.localUIPort else { return always }
+        return always + [Service("local UI") { try await serve(on: port) }]
     }
 
-    private func serve() async throws {
-        guard let port = configuration.localUIPort else { return await Signal().wait() }
+    private func serve(on port: Int) async throws {
         let server = LocalUIServer(
             host: self, directory: configuration.dataDirectory + "/local-ui", files: effects.files, time: effects.time,
             random: effects.random, logger: logger)
@@ -112,25 +102,6 @@ struct AgentHost: LocalHost {
         }
     }
 
-    private func showScreen() async throws {
-        guard try await effects.files.exists(RegistrationScreen.link) else { return await Signal().wait() }
-        let screen = RegistrationScreen(effects: effects, logger: logger)
-        while true {
-            let shown = state.value
-            if var registration = shown.registration {
-                registration.localUI = shown.localUI
-                await screen.show(registration)
-            } else {
-                await screen.show(await status(), localUI: OverlayController(trials: trials).facts() + shown.localUI)
-            }
-            try await runTogether([
-                { try await effects.time.sleep(for: Self.screenInterval) },
-                { await state.wait { $0.registration != shown.registration || $0.localUI != shown.localUI } },
-            ])
-            try Task.checkCancellation()
-        }
-    }
-
     private func restartOnRequest() async throws {
         await state.wait { $0.restart != nil }
         try await effects.time.sleep(for: Self.responseTime)
@@ -139,6 +110,36 @@ struct AgentHost: LocalHost {
         switch restart {
         case .agent: try await effects.services.restart("corbel-agent")
         case .machine: try await (state.value.power ?? effects.power).reboot()
+        }
+    }
+}
+
+/// Shows the host's state on its screen, if it has one.
+private struct ScreenController: Component {
+    let name = "screen"
+    let host: AgentHost
+    var interval: Duration? = .seconds(10)
+    private let screen: RegistrationScreen
+
+    init(host: AgentHost) {
+        self.host = host
+        screen = RegistrationScreen(effects: host.effects, logger: host.logger)
+    }
+
+    var inputs: [Input] { [Input(host.state) { $0.registration }, Input(host.state) { $0.localUI }] }
+
+    mutating func reconcile() async throws {
+        guard try await host.effects.files.exists(RegistrationScreen.link) else {
+            interval = nil
+            return
+        }
+        let shown = host.state.value
+        if var registration = shown.registration {
+            registration.localUI = shown.localUI
+            await screen.show(registration)
+        } else {
+            await screen.show(
+                await host.status(), localUI: OverlayController(trials: host.trials).facts() + shown.localUI)
         }
     }
 }

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HubSync
 import Logging
 import ResourceClient
 
@@ -39,6 +40,7 @@ actor MachineLink {
     private(set) var verdict: HealthVerdict?
     private var health = HealthReport()
     private var stageFailure: String?
+    private(set) var failingComponents: [ComponentFailure] = []
     /// The state of the host's datastore member; `nil` if it is unreachable.
     private var datastore: DatastoreStatus?
     private var hasDatastoreMember: Bool?
@@ -77,6 +79,9 @@ actor MachineLink {
         guard let client, let machine else { return nil }
         return (ownerName, client, machine.namespace)
     }
+
+    /// Whether the booted slot is known to be the committed one.
+    var isCommitted: Bool { report.map { $0.booted == $0.committed } ?? false }
 
     /// Returns what was last recorded, as metrics.
     func metrics(isLeader: Bool) -> HostMetrics {
@@ -172,6 +177,7 @@ actor MachineLink {
         // A disk that stalls for a moment fails one check, so only the second in a row changes the state.
         if failedDatastoreChecks != 1 || hasDatastoreMember == false { datastore = observation.datastore }
         apiServer = observation.apiServer
+        failingComponents = observation.failingComponents
         changeContinuation.yield()
     }
 
@@ -249,6 +255,8 @@ actor MachineLink {
         updated.apiServer = apiServer
         updated.updateHold = updateHold
         updated.stageFailure = stageFailure
+        updated.failingComponents = failingComponents
+        updated.reportAgentHealth(failingComponents, now: time.now)
         if let cpu = resources.cpu { updated.resources.cpu = cpu }
         if let memory = resources.memory { updated.resources.memory = memory }
         if let disk = resources.disk { updated.resources.disk = disk }

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ControlLoop
 import CorbelAPI
 import Datastores
@@ -10,7 +11,9 @@ import ResourceClient
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
 /// restarts, or resets itself.
-struct HostRequestHandler: Sendable {
+struct HostRequestHandler: Component {
+    /// Each has its own handler: reading the logs from a failing disk may never end, and must not prevent a restart.
+    static let kinds = ["logs", "site-state", "restart", "reset"]
     /// How many times the host tries to send a response: logs are long, and a link may be slow or expensive.
     private static let attempts = 3
     /// The time between two such attempts.
@@ -24,29 +27,33 @@ struct HostRequestHandler: Sendable {
     let machine: MachineLink
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        // Reading the logs from a failing disk may never end, and must not prevent a restart.
-        try await runTogether(
-            ["logs", "site-state", "restart", "reset"].map { kind in { @Sendable in try await follow(kind) } })
+    /// The kind of the requests that this handler responds to, one at a time.
+    var kind = ""
+    var handled: JSONValue?
+    /// The request whose response could not be sent, and how often.
+    var failures: (request: JSONValue, count: Int)?
+
+    var name: String { "\(kind) requests" }
+    var inputs: [Input] { [Input(hub.session) { [kind] in $0.instructions?.requests?[kind] }] }
+    var interval: Duration? { failures == nil ? nil : Self.retryInterval }
+
+    mutating func reconcile() async throws {
+        // The hub repeats a request until the response arrives.
+        guard let request = hub.session.value.instructions?.requests?[kind], request != handled else { return }
+        let attempt = (failures?.request == request ? failures?.count ?? 0 : 0) + 1
+        if try await handle(request, kind, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
+            (handled, failures) = (request, nil)
+        } else {
+            failures = (request, attempt)
+        }
     }
 
-    /// Handles the requests of one kind, one at a time, until it is cancelled.
-    private func follow(_ kind: String) async throws {
-        var handled: JSONValue?
-        var failures: [JSONValue: Int] = [:]
-        while true {
-            // The hub repeats a request until the response arrives.
-            await hub.session.wait { ![nil, handled].contains($0.instructions?.requests?[kind]) }
-            try Task.checkCancellation()
-            guard let request = hub.session.value.instructions?.requests?[kind] else { continue }
-            let attempt = failures[request, default: 0] + 1
-            if try await handle(request, kind, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
-                handled = request
-            } else {
-                failures = [request: attempt]
-                try await effects.time.sleep(for: Self.retryInterval)
-            }
+    /// The handlers of all kinds.
+    var all: [any Component] {
+        Self.kinds.map { kind in
+            var handler = self
+            handler.kind = kind
+            return handler
         }
     }
 

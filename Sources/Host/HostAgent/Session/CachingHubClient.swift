@@ -1,4 +1,5 @@
 import APIMachinery
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HubSync

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -39,14 +40,6 @@ struct SessionState: Sendable {
 }
 
 extension Observed<SessionState> {
-    /// Sleeps, but no longer than until something has changed at the hub.
-    ///
-    /// - Parameter changes: The value of ``HubCache/changes`` that the caller has acted on.
-    func sleep(for duration: Duration, orUntilChangeAfter changes: Int, time: any TimeSource) async throws {
-        try await runTogether([
-            { try await time.sleep(for: duration) },
-            { await self.wait { $0.hostVersion != nil && $0.cache.changes != changes } },
-        ])
-        try Task.checkCancellation()
-    }
+    /// Changes when an object has changed at the hub, and when a session starts or ends.
+    var changesAtHub: Input { Input(self) { $0.hostVersion == nil ? nil : $0.cache.changes } }
 }

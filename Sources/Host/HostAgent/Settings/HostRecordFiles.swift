@@ -13,7 +13,7 @@ import HostStateMachine
 ///                        revision and the one before; see ``SettingsHistory``
 ///     next-settings.json the same for the target revision of a task
 ///     datastore-members  the last known number of members of the host's datastore
-///     restore/, drill/   the files of ``PreparedRestore`` and ``RestoreDriller``
+///     restore/, drill/   the files of ``PreparedRestore`` and ``RestoreDrillController``
 ///     renewing-certificates  exists while the host renews its Kubernetes certificates
 ///     snapshots/         the newest two of the datastore: `<number>-<name>.db`
 struct HostRecordFiles: Sendable {

@@ -1,8 +1,10 @@
+import AgentRuntime
 import Effects
 
 /// Probes `/readyz` of the site's API servers, for the balancer. An API server without its datastore member still
 /// accepts connections, but its requests hang.
-struct APIServerProber: Sendable {
+struct APIServerProber: Component {
+    let name = "API server prober"
     private static let timeout = Duration.seconds(1)
     /// The time between two rounds on a control-plane host. If it leads, its connection has to move to another server
     /// before the deadline for renewing the lease.
@@ -13,14 +15,13 @@ struct APIServerProber: Sendable {
     let access: SiteAccess
     let time: any TimeSource
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        while true {
-            let start = time.uptime
-            await access.directory.record(await probe(access.directory.servers()))
-            let interval = await access.directory.hasAPIServer() ? Self.interval : Self.workerInterval
-            try await time.sleep(for: max(.zero, start + interval - time.uptime))
-        }
+    var interval: Duration? = .zero
+
+    mutating func reconcile() async {
+        let start = time.uptime
+        await access.directory.record(await probe(access.directory.servers()))
+        let period = await access.directory.hasAPIServer() ? Self.interval : Self.workerInterval
+        interval = max(.zero, start + period - time.uptime)
     }
 
     private func probe(_ servers: [SocketEndpoint]) async -> [SocketEndpoint: Bool] {

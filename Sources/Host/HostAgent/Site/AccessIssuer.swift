@@ -1,4 +1,5 @@
 import APIMachinery
+import AgentRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -133,5 +134,25 @@ struct AccessIssuer: Sendable {
                 continue
             }
         }
+    }
+}
+
+/// Runs the passes of an ``AccessIssuer`` on the host that leads a site.
+struct AccessIssuerController: Component {
+    let name = "user certificates"
+    let interval: Duration? = .seconds(4)
+    let namespace: String
+    let site: any ResourceClient
+    let hub: HubLink
+    let time: any TimeSource
+    let logger: Logger
+
+    var inputs: [Input] { [hub.session.changesAtHub] }
+
+    func reconcile() async throws {
+        try await AccessIssuer(namespace: namespace, site: site, hub: hub.cachingClient(), time: time, logger: logger)
+            .pass()
+        // Changes come in bursts.
+        try await time.sleep(for: .milliseconds(500))
     }
 }

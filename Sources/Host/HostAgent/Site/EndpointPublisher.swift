@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -5,7 +6,8 @@ import ResourceClient
 
 /// Keeps the DNS name of `controlPlaneEndpoint` at the addresses of the ready API servers, while this host leads its
 /// site, and reports the result in `status.dynamicDNS`.
-struct EndpointPublisher: Sendable {
+struct EndpointPublisher: Component {
+    let name = "dynamic DNS"
     private static let interval = Duration.seconds(2)
     /// The time after which a failed update is sent again.
     private static let retryInterval = Duration.seconds(30)
@@ -21,6 +23,7 @@ struct EndpointPublisher: Sendable {
     /// The last update that this leader has sent, and the uptime at which it is due again.
     private var sent: (update: DNSUpdate, due: Duration)?
     private var status: DynamicDNS.Status?
+    private(set) var interval: Duration? = Self.interval
 
     /// - Parameter host: The key of this host's EdgeHost.
     init(
@@ -35,19 +38,7 @@ struct EndpointPublisher: Sendable {
         self.logger = logger
     }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var publisher = self
-        while true {
-            var isUsed = true
-            do {
-                isUsed = try await publisher.pass()
-            } catch {
-                logger.debug("cannot check the endpoint's DNS name", metadata: ["error": "\(error)"])
-            }
-            try await effects.time.sleep(for: isUsed ? Self.interval : Self.retryInterval)
-        }
-    }
+    mutating func reconcile() async throws { interval = try await pass() ? Self.interval : Self.retryInterval }
 
     /// Sends an update if one is due, and returns whether the cluster has a dynamic name.
     mutating func pass() async throws -> Bool {

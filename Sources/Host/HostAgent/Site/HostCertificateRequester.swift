@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -5,31 +6,17 @@ import PKI
 
 /// Gets a certificate from the site's ``HostCertificateIssuer`` while the host's certificate from the hub is expired,
 /// damaged or rejected. The certificate is kept only in memory.
-struct HostCertificateRequester: Sendable {
-    private static let interval = Duration.seconds(10)
+struct HostCertificateRequester: Component {
+    let name = "certificate requester"
+    let interval: Duration? = .seconds(10)
+    /// The hub gets the first chance to replace the certificate.
+    let initialDelay = Duration.seconds(10)
 
     let registration: HostRegistrationRecord
     let access: SiteAccess
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var errors = RepeatedErrors()
-        while true {
-            // The hub gets the first chance to replace the certificate.
-            try await access.effects.time.sleep(for: Self.interval)
-            do {
-                try await renewIfDue()
-                errors.clear(for: "certificate")
-            } catch let error as StatusError {
-                logger.log(
-                    level: errors.isNew(error, of: "certificate") ? .warning : .debug,
-                    "cannot get a certificate from the site", metadata: ["error": "\(error.message)"])
-            }
-        }
-    }
-
-    func renewIfDue() async throws {
+    func reconcile() async throws {
         let directory = access.directory
         guard await !directory.hasAPIServer(), let caBundle = try await directory.caBundle() else { return }
         let identity = try await access.hub.identity(trusting: caBundle)

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Effects
@@ -5,18 +6,15 @@ import ResourceClient
 
 /// Reports the site's instances to the hub from every control-plane host. The link does so too, but a leader that was
 /// created while the hub was down cannot reach the hub until another host has reported its key.
-struct InstanceReporter: Sendable {
+struct InstanceReporter: Component {
+    let name = "instance reporter"
+    let interval: Duration? = .seconds(30)
+    let initialDelay = Duration.seconds(30)
     let namespace: String
     let access: SiteAccess
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        while true {
-            try await access.effects.time.sleep(for: .seconds(30))
-            // The session and the health checks report a hub or a site that is down.
-            try? await report()
-        }
-    }
+    /// The session and the link report a hub that is down, or that refuses this host.
+    func reconcile() async { try? await report() }
 
     private func report() async throws {
         guard let site = try await access.administrator(),

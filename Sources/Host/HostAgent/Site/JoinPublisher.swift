@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Distributions
@@ -9,9 +10,10 @@ import ResourceClient
 /// Publishes the credentials for joining hosts, on the host that leads a site: the Secret `<cluster>-join` with an
 /// entry for each role. A credential is short-lived, is renewed in time, and admits only one host if the distribution
 /// allows that.
-struct JoinPublisher: Sendable {
+struct JoinPublisher: Component {
+    let name = "join material"
     /// The time between two passes.
-    private static let interval = Duration.seconds(2)
+    let interval: Duration? = .seconds(2)
     /// The same while the EdgeCluster does not change, since a pass lists all HostMachines.
     private static let idleInterval = Duration.seconds(10)
     /// The most hosts that have a credential at the same time. A Secret has room for about 190 certificates.
@@ -25,29 +27,14 @@ struct JoinPublisher: Sendable {
     let site: any ResourceClient
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var errors = RepeatedErrors()
-        var last: (version: String, uptime: Duration)?
-        while true {
-            do {
-                for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
-                    let now = effects.time.uptime
-                    if let last, last.version == cluster.resourceVersion, now - last.uptime < Self.idleInterval {
-                        continue
-                    }
-                    try await publish(for: cluster)
-                    last = (cluster.resourceVersion, now)
-                }
-                errors.clear(for: "join material")
-            } catch {
-                try Task.checkCancellation()
-                // Do not rethrow: a local failure must not stop the site's controllers.
-                let isNew = errors.isNew(error, of: "join material")
-                logger.log(
-                    level: isNew ? .warning : .debug, "cannot publish join material", metadata: ["error": "\(error)"])
-            }
-            try await effects.time.sleep(for: Self.interval)
+    var last: (version: String, uptime: Duration)?
+
+    mutating func reconcile() async throws {
+        for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
+            let now = effects.time.uptime
+            if let last, last.version == cluster.resourceVersion, now - last.uptime < Self.idleInterval { continue }
+            try await publish(for: cluster)
+            last = (cluster.resourceVersion, now)
         }
     }
 

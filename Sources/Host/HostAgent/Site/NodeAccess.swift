@@ -1,4 +1,5 @@
 import APIMachinery
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Effects
@@ -10,11 +11,12 @@ import ResourceClient
 ///
 /// Kubernetes revokes no certificate. But an admission policy can refuse everything that a kubelet writes, including
 /// the renewal of its certificate, and a kubelet reads only the Secrets of the pods that are bound to its node.
-struct NodeAccess: Sendable {
+struct NodeAccess: Component {
+    let name = "node access"
     /// The prefix of the user names of kubelets.
     static let userPrefix = "system:node:"
     static let policyName = "corbel.nodes"
-    private static let interval = Duration.seconds(2)
+    let interval: Duration? = .seconds(2)
     /// How often a pass is repeated although nothing has changed, in case somebody has undone it.
     private static let repetition = Duration.seconds(30)
 
@@ -70,39 +72,24 @@ struct NodeAccess: Sendable {
     let time: any TimeSource
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var errors = RepeatedErrors()
-        var last: (rules: Rules, uptime: Duration)?
-        while true {
-            do {
-                let cluster = try await site.list(EdgeCluster.self, namespace: namespace).first
-                if let rules = cluster.flatMap(Rules.init(of:)),
-                    last.map({ $0.rules != rules || time.uptime - $0.uptime >= Self.repetition }) ?? true
-                {
-                    try await enforce(rules)
-                    last = (rules, time.uptime)
-                }
-                errors.clear(for: "nodes")
-            } catch {
-                try Task.checkCancellation()
-                logger.log(
-                    level: errors.isNew(error, of: "nodes") ? .warning : .debug,
-                    "cannot restrict the access of kubelets", metadata: ["error": "\(error)"])
-            }
-            try await time.sleep(for: Self.interval)
-        }
+    var last: (rules: Rules, uptime: Duration)?
+
+    mutating func reconcile() async throws {
+        let cluster = try await site.list(EdgeCluster.self, namespace: namespace).first
+        guard let rules = cluster.flatMap(Rules.init(of:)) else { return }
+        if let last, last.rules == rules, time.uptime - last.uptime < Self.repetition { return }
+        try await enforce(rules)
+        last = (rules, time.uptime)
     }
 
-    /// Takes every step, and then throws the first error: Kubernetes 1.29 has no admission policies, and a webhook may
-    /// protect a pod.
+    /// Takes every step, and then throws the first error: a webhook may protect a pod.
     func enforce(_ rules: Rules) async throws {
         var failure: StatusError?
         func attempt(_ step: () async throws -> Void) async throws {
             do { try await step() } catch let error as StatusError { failure = failure ?? error }
         }
         for object in rules.policy {
-            try await attempt { _ = try await site.apply(object, by: "corbel-agent", force: true) }
+            try await attempt { try await site.applyAdmissionPolicy(object) }
         }
         var ended = Set(rules.revoked)
         if let known = rules.known {

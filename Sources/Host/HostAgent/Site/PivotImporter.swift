@@ -1,3 +1,4 @@
+import AgentRuntime
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
@@ -9,7 +10,8 @@ import ResourceClient
 /// The site's side of the pivot, on a control-plane host: fetches the bundle that the hub has sealed, writes it to
 /// the site's API server, and reports. `PivotImport` derives every step from the current state, so a crash anywhere
 /// is followed by the same step again.
-struct PivotImporter: Sendable {
+struct PivotImporter: Component {
+    let name = "pivot"
     /// The kinds that a bundle may contain.
     private static let kinds = PivotBundle.movedKinds + [EdgeCluster.groupKind, ClusterRevision.groupKind]
 
@@ -21,43 +23,36 @@ struct PivotImporter: Sendable {
     let access: SiteAccess
     let logger: Logger
 
-    /// Looks for pivots to import, until it is cancelled.
-    func run() async throws {
-        var errors = RepeatedErrors()
-        var written: [Mutation] = []
-        var last: PivotStatus?
-        var polls = 0
-        while true {
-            var pivot: PivotStatus?
-            let resyncs = hub.session.value.cache.resyncs
-            do {
-                pivot = try await currentPivot()
-                let isAwaited = pivot?.awaitsSite ?? false
-                polls = pivot == last ? polls + 1 : 1
-                last = pivot
-                if !isAwaited || Self.isAttempt(polls) {
-                    while isAwaited, try await step(&written) {}
-                    errors.clear(for: "pivot")
-                }
-            } catch let error as StatusError {
-                let isNew = errors.isNew(error, of: "pivot")
-                logger.log(
-                    level: isNew ? .warning : .info, "cannot import the pivot", metadata: ["error": "\(error.message)"])
-            }
-            try await pause(after: pivot, resyncs: resyncs)
-        }
-    }
+    var written: [Mutation] = []
+    var last: PivotStatus?
+    /// The number of passes that have found `last`.
+    var polls = 0
+    /// The session's number of resyncs when `last` was read.
+    var resyncs = 0
+    /// The error of the last attempt, which lasts through the passes that make none.
+    var failure: (any Error)?
 
-    /// Waits until the next poll.
-    private func pause(after pivot: PivotStatus?, resyncs: Int) async throws {
-        guard pivot?.step == .deleted else {
-            return try await effects.time.sleep(for: .seconds(pivot?.awaitsSite == true ? 2 : 5))
-        }
+    var interval: Duration? { .seconds(last?.awaitsSite == true ? 2 : 5) }
+
+    mutating func reconcile() async throws {
+        let current = hub.session.value.cache.resyncs
         // After a pivot, the cluster is not read again with each report of its site. Only a restore or a force-detach
         // matters then, which causes a resync, or a reset, after which the host may soon belong to another cluster.
-        repeat {
-            try await effects.time.sleep(for: .seconds(5))
-        } while try await access.isControlPlaneHost() && hub.session.value.cache.resyncs == resyncs
+        if last?.step == .deleted, current == resyncs, try await access.isControlPlaneHost() { return }
+        let pivot = try await currentPivot()
+        (polls, last, resyncs) = (pivot == last ? polls + 1 : 1, pivot, current)
+        guard pivot?.awaitsSite == true else { return }
+        if Self.isAttempt(polls) {
+            var written = written
+            do {
+                while try await step(&written) {}
+                failure = nil
+            } catch {
+                failure = error
+            }
+            self.written = written
+        }
+        if let failure { throw failure }
     }
 
     /// Whether this poll fetches the bundle, which may be large, and which the site may keep rejecting. While the pivot

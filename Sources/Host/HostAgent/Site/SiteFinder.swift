@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -5,7 +6,8 @@ import ResourceClient
 
 /// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the hub if the site is unreachable. A
 /// host that has yet to join can find the site only through the hub.
-struct SiteFinder: Sendable {
+struct SiteFinder: Component {
+    let name = "site finder"
     /// The time between two requests while no API server of the site is known.
     private static let searchInterval = Duration.seconds(3)
     /// The time between two requests after that, which is how soon a new API server is used.
@@ -18,17 +20,16 @@ struct SiteFinder: Sendable {
     let access: SiteAccess
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        while true {
-            do {
-                if try await !learnFromSite() { try await learnFromHub() }
-            } catch let error as StatusError {
-                logger.debug("cannot look up the site's address", metadata: ["error": "\(error.message)"])
-            }
-            let isKnown = await !directory.servers().isEmpty
-            try await effects.time.sleep(for: isKnown ? Self.interval : Self.searchInterval)
+    var interval: Duration? = Self.searchInterval
+
+    mutating func reconcile() async throws {
+        do {
+            if try await !learnFromSite() { try await learnFromHub() }
+        } catch let error as StatusError {
+            // A host may not read its cluster while it joins or leaves.
+            logger.debug("cannot look up the site's address", metadata: ["error": "\(error.message)"])
         }
+        interval = await directory.servers().isEmpty ? Self.searchInterval : Self.interval
     }
 
     private func learnFromSite() async throws -> Bool {

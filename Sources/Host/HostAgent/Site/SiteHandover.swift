@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -6,7 +7,7 @@ import HostStateMachine
 /// and redirects new connections before its API server restarts.
 struct SiteHandover: Sendable {
     /// The longest time that a handover delays anything.
-    static let timeout = EndpointHolder.successorTimeout + .seconds(1)
+    static let timeout = EndpointController.successorTimeout + .seconds(1)
     /// The time for which a host that is going down stays out of the election. If it still runs then, its shutdown
     /// has failed.
     static let shutdownTimeout = Duration.seconds(120)

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import ControlLoop
 import ControllerRuntime
@@ -19,27 +20,22 @@ struct SiteLeader: Sendable {
     let hub: HubLink
     let access: SiteAccess
     let leadership: SiteLeadership
-    let holder: EndpointHolder
+    let holder: EndpointController
     /// Loads the content of a layer.
     let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
+    let runtime: ComponentRuntime
     let logger: Logger
 
-    /// Runs until it is cancelled. Does nothing on other than control-plane hosts.
-    func run() async throws { try await runTogether([holder.run, campaign]) }
+    /// They do nothing on other than control-plane hosts.
+    var components: [any Component] { [Service("endpoint", holder.run), Service("leader election", campaign)] }
 
-    /// Takes part in the leader election whenever the host is a control-plane host and has not withdrawn.
+    /// Takes part in the leader election if the host is a control-plane host and has not withdrawn.
     private func campaign() async throws {
-        while true {
-            if let certificate = await currentCertificate(), let site = try? await access.administrator(),
-                let withdrawal = leadership.enterElection(at: effects.time.uptime)
-            {
-                defer { leadership.leaveElection() }
-                try await runTogether([
-                    { try await elect(site, until: withdrawal) }, { try await untilReplaced(certificate) },
-                ])
-            }
-            try await effects.time.sleep(for: .seconds(5))
-        }
+        guard let certificate = await currentCertificate(), let site = try? await access.administrator(),
+            let withdrawal = leadership.enterElection(at: effects.time.uptime)
+        else { return }
+        defer { leadership.leaveElection() }
+        try await runTogether([{ try await elect(site, until: withdrawal) }, { try await untilReplaced(certificate) }])
     }
 
     /// Returns when a renewal has replaced the certificate, or a reset has removed it. A client keeps its certificate,
@@ -58,9 +54,8 @@ struct SiteLeader: Sendable {
             leadership.startTerm(SiteLeadership.Term(number: transitions, site: site))
             defer { leadership.endTerm() }
             // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
-            try await keepRunning("site controllers", time: effects.time, logger: logger) {
-                try await lead(site, LeadershipTerm(transitions: transitions))
-            }
+            let term = LeadershipTerm(transitions: transitions)
+            try await runtime.run([Service("site controllers") { try await lead(site, term) }])
         }
     }
 
@@ -78,15 +73,21 @@ struct SiteLeader: Sendable {
         let publisher = JoinPublisher(
             namespace: registration.namespace, address: access.directory.ownServer.host, effects: effects, site: site,
             logger: logger)
-        let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access, logger: logger)
+        let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access)
         let endpoint = EndpointPublisher(
             host: registration.key, site: site,
             hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
-        try await runTogether([
-            runner.run, { try await runLink(site) }, publisher.run, policy.run, endpoint.run,
-            NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger).run,
-            { try await keepRunning("provisioning", time: effects.time, logger: logger) { try await provision(site) } },
-        ])
+        var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
+        link.isSuperseded = { $0.supersedes(hub.assignment, hostCA: registration.caBundle.text) }
+        let components: [any Component] = [
+            publisher, policy, endpoint, LinkController(link: link, hub: hub, time: effects.time),
+            SiteRolesController(site: site),
+            AccessIssuerController(
+                namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),
+            NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),
+            Service("provisioning") { try await provision(site) },
+        ]
+        try await runTogether([runner.run, { try await runtime.run(components) }])
     }
 
     private func provision(_ site: any ResourceClient) async throws {
@@ -96,52 +97,5 @@ struct SiteLeader: Sendable {
         let providers = ProviderAccess(time: effects.time) { try factory.make($0, credentials: $1) }
         try await SiteProvisioning(namespace: registration.namespace, site: site, access: providers, logger: logger)
             .run()
-    }
-
-    /// Compares the site with the hub's objects in the cache every few seconds, and as soon as one of them changes,
-    /// until it is cancelled.
-    private func runLink(_ site: any ResourceClient) async throws {
-        var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
-        link.isSuperseded = { $0.supersedes(hub.assignment, hostCA: registration.caBundle.text) }
-        var errors = RepeatedErrors()
-        var hasRoles = false
-        while true {
-            // A policy of the site may refuse the roles, and perhaps only an update by this leader changes it.
-            if !hasRoles {
-                _ = await attempt("roles", &errors) {
-                    try await SiteRoles.write(to: site)
-                    hasRoles = true
-                }
-            }
-            let (client, changes) = (await hub.cachingClient(), hub.session.value.cache.changes)
-            link.revisionKey = await hub.revisionKey
-            let issuer = AccessIssuer(
-                namespace: registration.namespace, site: site, hub: client, time: effects.time, logger: logger)
-            let pauses = [
-                await attempt("link", &errors) { try await link.exchange(with: client) },
-                await attempt("access", &errors) { try await issuer.pass() },
-            ]
-            // Changes come in bursts.
-            try await effects.time.sleep(for: max(.milliseconds(500), pauses[0], pauses[1]))
-            try await hub.session.sleep(for: .seconds(4), orUntilChangeAfter: changes, time: effects.time)
-        }
-    }
-
-    /// Runs `body` and logs its error; the next exchange retries it. Returns the server's `Retry-After`, or zero.
-    private func attempt(
-        _ operation: String, _ errors: inout RepeatedErrors, _ body: () async throws -> Void
-    ) async -> Duration {
-        do {
-            try await body()
-            errors.clear(for: operation)
-            return .zero
-        } catch {
-            let failure = error as? StatusError
-            let isNew = failure.map { errors.isNew($0, of: operation) } ?? false
-            logger.log(
-                level: isNew ? .warning : .debug, "an operation of the site's leader failed",
-                metadata: ["operation": "\(operation)", "error": "\(failure?.message ?? "\(error)")"])
-            return failure?.retryAfter ?? .zero
-        }
     }
 }

@@ -1,7 +1,9 @@
+import AgentRuntime
 import Effects
 import ResourceClient
 
-/// This host's part in the leadership of its site, which ``SiteLeader``, ``EndpointHolder`` and ``SiteHandover`` share.
+/// This host's part in the leadership of its site, which ``SiteLeader``, ``EndpointController`` and
+/// ``SiteHandover`` share.
 final class SiteLeadership: Sendable {
     struct Term: Sendable {
         /// The lease's number of transitions.

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import ControlLoop
 import ControllerRuntime
@@ -89,5 +90,23 @@ struct SiteLink: Sendable {
         let client = request.side == .hub ? hub : site
         if request.isExistenceCheck { return try await client.exists(request.key) ? Unstructured(json: [:]) : nil }
         return try await client.find(request.key)
+    }
+}
+
+/// Compares the site with the hub's objects in the cache every few seconds, and as soon as one of them changes.
+struct LinkController: Component {
+    let name = "link"
+    let interval: Duration? = .seconds(4)
+    var link: SiteLink
+    let hub: HubLink
+    let time: any TimeSource
+
+    var inputs: [Input] { [hub.session.changesAtHub] }
+
+    mutating func reconcile() async throws {
+        link.revisionKey = await hub.revisionKey
+        try await link.exchange(with: hub.cachingClient())
+        // Changes come in bursts.
+        try await time.sleep(for: .milliseconds(500))
     }
 }

@@ -39,7 +39,7 @@ struct SiteRegistration: Sendable {
         var anonymous = ClientIdentity(caBundle: Array(site.caBundle.utf8))
         anonymous.retriesConnections = false
         let client = try effects.httpClient(anonymous)
-        var errors = RepeatedErrors()
+        var warnings: Set<String> = []
         while true {
             for server in site.endpoints.compactMap({ try? SocketEndpoint($0) }) {
                 let endpoint = SocketEndpoint(host: server.host, port: ContentServers.peerPort)
@@ -49,8 +49,9 @@ struct SiteRegistration: Sendable {
                     _ = try await client.send(request, limit: 64 << 10).document(from: url)
                     return
                 } catch let error as StatusError {
+                    let isNew = !error.isTransient && warnings.insert(error.message).inserted
                     logger.log(
-                        level: errors.isNew(error, of: url) ? .warning : .debug, "cannot register with the site",
+                        level: isNew ? .warning : .debug, "cannot register with the site",
                         metadata: ["error": "\(error.message)"])
                 }
             }

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import ResourceClient
 import Revisions
@@ -85,4 +86,14 @@ enum SiteRoles {
             _ = try await site.apply(binding, by: "corbel-agent", force: true)
         }
     }
+}
+
+/// Writes the ``SiteRoles`` once in each term. A policy of the site may refuse them, and perhaps only an update by this
+/// leader changes it.
+struct SiteRolesController: Component {
+    let name = "site roles"
+    let interval: Duration? = nil
+    let site: any ResourceClient
+
+    func reconcile() async throws { try await SiteRoles.write(to: site) }
 }

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 
@@ -11,14 +12,6 @@ struct FallbackRoute: Sendable {
     /// The node's address.
     let address: String
     let effects: HostEffects
-
-    /// Keeps the route while `isMember` holds, until it is cancelled. A link loses its routes when it is reconfigured.
-    func run(while isMember: () async throws -> Bool) async throws {
-        while true {
-            if try await isMissing(), try await isMember() { try await add() }
-            try await effects.time.sleep(for: .seconds(10))
-        }
-    }
 
     func addIfMissing() async throws { if try await isMissing() { try await add() } }
 
@@ -49,4 +42,14 @@ struct FallbackRoute: Sendable {
         try await interfaces.run(
             ["route", "replace", "default", "via"] + gateway + ["dev", name, "src", address, "metric", Self.metric])
     }
+}
+
+/// Keeps the ``FallbackRoute`` of a member. A link loses its routes when it is reconfigured.
+struct FallbackRouteController: Component {
+    let name = "fallback route"
+    let interval: Duration? = .seconds(10)
+    let route: FallbackRoute
+    let isMember: @Sendable () async throws -> Bool
+
+    func reconcile() async throws { if try await isMember() { try await route.addIfMissing() } }
 }

@@ -1,19 +1,15 @@
+import AgentRuntime
 import Effects
 import HostStateMachine
 
-/// Tries the site properties that a user has entered in the local UI, and undoes a trial that the agent's last run has
-/// left behind.
-struct LocalEditController: Sendable {
+/// Tries the site properties that a user has entered in the local UI, and undoes a trial that an error or the agent's
+/// last run has left behind.
+struct LocalEditController: Component {
+    let name = "local site properties"
     let trials: SiteTrials
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        while true {
-            try await reconcile()
-            await trials.edit.wait { $0 != nil }
-            try Task.checkCancellation()
-        }
-    }
+    var inputs: [Input] { [Input(trials.edit) { $0?.deadline }, Input(trials.changes) { $0 }] }
+    let interval: Duration? = nil
 
     func reconcile() async throws {
         try await trials.handle(.started)

@@ -1,27 +1,26 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
 
 /// Keeps the host's overlay up. Its link may appear late, and the kernel deletes the overlay with its link.
-struct OverlayController: Sendable {
+struct OverlayController: Component {
+    let name = "overlay"
     let trials: SiteTrials
     /// The overlay that this component has completed.
     var completed: OverlayInterface?
 
     private var link: OverlayLink { OverlayLink(files: trials.effects.files, commands: trials.effects.commands) }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var controller = self
-        while true {
-            try await controller.reconcile()
-            try await trials.effects.time.sleep(for: .seconds(5))
-        }
-    }
+    var inputs: [Input] { [Input(trials.changes) { $0 }] }
+    var interval: Duration? { completed == nil ? nil : .seconds(5) }
 
     mutating func reconcile() async throws {
         let record = await trials.store.record()
-        guard record.trial == nil, let overlay = record.confirmed.overlay else { return }
+        guard record.trial == nil, let overlay = record.confirmed.overlay else {
+            completed = nil
+            return
+        }
         if overlay == completed, try await link.exists() { return }
         try await link.bringUp(overlay)
         completed = overlay

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -51,7 +52,7 @@ struct SiteTrials: Sendable {
     ///
     /// - Throws: ``HostFailure``, as `siteFailed` if they are not in effect afterwards.
     func apply(assignment id: String) async throws {
-        let confirmed = await store.record().confirmed
+        let confirmed = try await handle(.started).confirmed
         if confirmed.id == id { return }
         guard var assignment = try await hub.siteAssignment(), assignment.id == id else {
             throw HostFailure(.unavailable, "the hub no longer has the site properties of this task")
@@ -70,14 +71,26 @@ struct SiteTrials: Sendable {
     /// - Parameter mayLackHub: Returns whether properties count without the hub, on a host that lacks it already.
     /// - Throws: ``HostFailure``, as `siteFailed` if they are not in effect afterwards.
     func apply(_ revision: SiteTrial.Revision, mayLackHub: () async -> Bool) async throws {
+        // An interrupted trial may be why the hub is unreachable.
+        try await handle(.started)
         var revision = revision
         // The other hosts of the cluster are in the host's own networks.
         revision.clusterNetworks += try await ownNetworks()
         var requiresHub = false
         if await trial().changesRoute(by: revision) {
-            requiresHub = try await hub.failureToConnect() == nil ? true : await !mayLackHub()
+            requiresHub = try await reachesHub() ? true : await !mayLackHub()
         }
         try await require(.revised(revision, requiresHub: requiresHub))
+    }
+
+    /// Whether the host reaches the hub in the time that a trial would give it. One failure proves nothing.
+    private func reachesHub() async throws -> Bool {
+        let deadline = effects.time.uptime + SiteTrial.timeout
+        while try await hub.failureToConnect() != nil {
+            guard effects.time.uptime < deadline else { return false }
+            try await effects.time.sleep(for: SiteTrial.probeInterval)
+        }
+        return true
     }
 
     private func require(_ event: SiteTrial.Event) async throws {

@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Effects
@@ -7,7 +8,8 @@ import Snapshots
 
 /// Copies this host's archives to the hub or to a bucket, and deletes snapshots with their copies. Copying runs apart
 /// from taking, so that a slow link delays no snapshot, and needs nothing of the site's Kubernetes.
-struct SnapshotCopier: Sendable {
+struct SnapshotCopier: Component {
+    let name = "snapshot copies"
     /// Marks the host's record of a snapshot that the hub knows as stored.
     fileprivate static let reported = "corbel.dev/reported"
 
@@ -16,12 +18,10 @@ struct SnapshotCopier: Sendable {
     let time: any TimeSource
     let logger: Logger
 
-    /// Copies archives until it is cancelled.
-    func run() async throws {
-        while true {
-            let isDone = try await copyAll()
-            try await time.sleep(for: isDone ? SnapshotKeeper.interval : SnapshotPlan.retryDelay)
-        }
+    var interval: Duration?
+
+    mutating func reconcile() async throws {
+        interval = try await copyAll() ? SnapshotController.interval : SnapshotPlan.retryDelay
     }
 
     /// Returns whether every archive is stored and reported.

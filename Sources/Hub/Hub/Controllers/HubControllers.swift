@@ -88,7 +88,7 @@ struct HubControllers: Sendable {
             + [
                 HostSystemReconciler(), HostSiteReconciler(fingerprintKey: resolver.fingerprintKey(of:)),
                 SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),
-                AlertReconciler(),
+                AgentHealthReconciler(), AlertReconciler(),
             ]
     }
 

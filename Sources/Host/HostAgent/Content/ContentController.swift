@@ -4,7 +4,7 @@ import Logging
 
 /// Keeps the host's cache in line with its ``ContentPlan``: fetches what is missing, removes the rest, and reports
 /// which revisions are complete.
-struct ContentKeeper: Sendable {
+struct ContentController: Sendable {
     private static let planInterval = Duration.seconds(5)
     private static let retryInterval = Duration.seconds(15)
     /// How long the cache must be unused before content is removed, since containerd or a peer may be reading it.

@@ -1,3 +1,4 @@
+import AgentRuntime
 import CloudConfig
 import CorbelAPI
 import Effects
@@ -8,7 +9,7 @@ import WebUI
 
 /// Links this host to a local hub, finds a hub that responds, and takes the role that it assigns. A role is saved
 /// before the host acts on it.
-final class PlacementFollower: Sendable {
+final class PlacementController: Sendable {
     struct State: Sendable {
         /// `nil` until the host is linked.
         var placement: HubPlacement?

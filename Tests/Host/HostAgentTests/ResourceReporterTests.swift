@@ -5,20 +5,20 @@ import Testing
 @testable import HostAgent
 
 @Suite("Reading the usage of CPU, memory and disk", .timeLimit(.minutes(1)))
-struct ResourceWatcherTests {
+struct ResourceReporterTests {
     /// Returns what a host reports after five minutes, in each of which its processors have worked for `busy` of 100
     /// ticks.
     private func usage(files: [String: String], busy: Int) async throws -> JSONValue? {
         let host = try TestHost(files: files)
-        let watcher = ResourceWatcher(effects: host.effects, dataDirectory: "/var/lib/corbel")
         let (reports, feed) = AsyncStream.makeStream(of: ResourceUsage.self)
+        let reporter = ResourceReporter(effects: host.effects, dataDirectory: "/var/lib/corbel") { feed.yield($0) }
         // The time before the agent started counts as the first minute.
         func work(until minute: Int) async throws {
             let line = "cpu  \(busy * minute) 0 0 \((90 - busy) * minute) \(10 * minute) 0 0 0 0 0\ncpu0 1 2 3\n"
             try await host.files.writeDurably("/proc/stat", Array(line.utf8), mode: 0o444)
         }
         try await work(until: 1)
-        let task = Task { try await watcher.run { feed.yield($0) } }
+        let task = Task { try await host.run([reporter]) }
         defer { task.cancel() }
         var received = reports.makeAsyncIterator()
         #expect(await received.next()?.cpu == nil, "one sample may be a peak")

@@ -1,14 +1,11 @@
+import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
 
-/// Checks when the host's certificates expire, periodically and after a change.
-struct CertificateWatcher: Sendable {
-    /// The interval between checks. Each check reads the files again, since a cached result would overwrite the report
-    /// of a renewal.
-    private static let interval = Duration.seconds(60)
-
+/// Checks when the host's certificates expire.
+struct CertificateChecker: Sendable {
     let effects: HostEffects
     let record: HostRecordFiles
 
@@ -32,12 +29,15 @@ struct CertificateWatcher: Sendable {
         let lost = HostCertificates(expires: now, name: distribution.nodeService)
         return CertificateCheck(first: first ?? lost, remaining: .zero)
     }
+}
 
-    /// Runs until it is cancelled.
-    func run(_ send: @Sendable (HostEvent) -> Void) async throws {
-        while true {
-            if let check = try await check() { send(.certificates(check)) }
-            try await effects.time.sleep(for: Self.interval)
-        }
-    }
+/// Tells the state machine when the host's certificates expire.
+struct CertificateReporter: Component {
+    let name = "certificate check"
+    /// Each pass reads the files again, since a cached result would overwrite the report of a renewal.
+    let interval: Duration? = .seconds(60)
+    let checker: CertificateChecker
+    let send: @Sendable (HostEvent) -> Void
+
+    func reconcile() async throws { if let check = try await checker.check() { send(.certificates(check)) } }
 }

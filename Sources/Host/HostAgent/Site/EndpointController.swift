@@ -10,7 +10,7 @@ import ResourceClient
 ///
 /// A DNS name or a host's own address needs no holder. An address that a foreign device uses, such as a load balancer,
 /// is not acquired, unless an earlier leader has recorded it in the lease.
-struct EndpointHolder: Sendable {
+struct EndpointController: Sendable {
     /// The lease's annotation with the address that a leader has acquired.
     static let annotation = "corbel.dev/endpoint"
     /// The annotation on that lease with the last term whose leader has acquired and announced the address.

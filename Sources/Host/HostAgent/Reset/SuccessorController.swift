@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
@@ -7,7 +8,8 @@ import ResourceClient
 
 /// Resets a control-plane host that finds its cluster restored without it. It needs no hub: the restored cluster has
 /// the same CA, and its endpoint or one of the former addresses.
-struct SuccessorWatcher: Sendable {
+struct SuccessorController: Component {
+    let name = "successor search"
     /// The time between two searches, and the same during the first searches. After a boot, the host has to find the
     /// restored cluster at the endpoint before the former cluster claims that address.
     private static let interval = Duration.seconds(30)
@@ -20,17 +22,17 @@ struct SuccessorWatcher: Sendable {
     let exit: ClusterExit
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        for count in 0... {
-            if let restore = try await search() {
-                // Each attempt restarts the agent.
-                if await exit.result(of: restore) != nil { try await access.effects.time.sleep(for: .seconds(300)) }
-                logger.notice("resetting the host, because its cluster was restored without it")
-                try await exit.start(id: restore, restore: restore)
-            }
-            try await access.effects.time.sleep(for: count < Self.early.count ? Self.early.interval : Self.interval)
-        }
+    var searches = 0
+
+    var interval: Duration? { searches <= Self.early.count ? Self.early.interval : Self.interval }
+
+    mutating func reconcile() async throws {
+        searches += 1
+        guard let restore = try await search() else { return }
+        // Each attempt restarts the agent.
+        if await exit.result(of: restore) != nil { try await access.effects.time.sleep(for: .seconds(300)) }
+        logger.notice("resetting the host, because its cluster was restored without it")
+        try await exit.start(id: restore, restore: restore)
     }
 
     /// Returns the ID of the restore that has left a host out; `nil` if there is none.

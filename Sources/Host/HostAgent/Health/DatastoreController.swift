@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Datastores
 import Effects
@@ -6,7 +7,8 @@ import Logging
 import ResourceClient
 
 /// Reports the size of the host's etcd database, and performs the steps that ``EtcdMaintenance`` decides on.
-struct DatastoreMaintainer: Sendable {
+struct DatastoreController: Component {
+    let name = "datastore maintenance"
     private static let idleInterval = Duration.seconds(30)
     /// The interval under an alarm, and after a step, from which the member has to catch up.
     private static let busyInterval = Duration.seconds(5)
@@ -16,19 +18,21 @@ struct DatastoreMaintainer: Sendable {
     let link: MachineLink
     let logger: Logger
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        var maintenance = EtcdMaintenance(host: configuration.name)
-        try await keepRunning("datastore maintainer", time: effects.time, logger: logger) {
-            while true {
-                let isBusy = try await pass(&maintenance)
-                try await effects.time.sleep(for: isBusy ? Self.busyInterval : Self.idleInterval)
-            }
-        }
+    private(set) var interval: Duration?
+    private var maintenance: EtcdMaintenance
+
+    init(configuration: AgentConfiguration, effects: HostEffects, link: MachineLink, logger: Logger) {
+        self.configuration = configuration
+        self.effects = effects
+        self.link = link
+        self.logger = logger
+        maintenance = EtcdMaintenance(host: configuration.name)
     }
 
+    mutating func reconcile() async throws { interval = try await pass() ? Self.busyInterval : Self.idleInterval }
+
     /// Returns whether there may be more to do.
-    private func pass(_ maintenance: inout EtcdMaintenance) async throws -> Bool {
+    private mutating func pass() async throws -> Bool {
         let datastore = try await effects.datastore(at: configuration.address)
         guard let space = datastore.space, try await datastore.isMember() else {
             await link.record(databaseSize: nil)

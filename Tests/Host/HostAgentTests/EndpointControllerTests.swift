@@ -8,7 +8,7 @@ import Testing
 @testable import HostAgent
 
 @Suite("The site's endpoint", .timeLimit(.minutes(1)))
-struct EndpointHolderTests {
+struct EndpointControllerTests {
     private let site = ScriptedSite(endpoint: "192.0.2.9")
     private let taken = "ip address replace 192.0.2.9/32 dev eth0"
     private let deleted = "ip address delete 192.0.2.9/32 dev eth0"
@@ -60,7 +60,7 @@ struct EndpointHolderTests {
     func refreshesAddress() async throws {
         try await holding { host in
             start(term: 1, on: host)
-            try await until { site.lease.annotations[EndpointHolder.termAnnotation] == "1" }
+            try await until { site.lease.annotations[EndpointController.termAnnotation] == "1" }
             await host.time.advance(by: .milliseconds(200), withSleepers: 2)
             try await until { host.announcer.announcements.count == 2 }
             try await host.passTime { host.commands.lines.count { $0 == taken } >= 2 }
@@ -119,7 +119,7 @@ struct EndpointHolderTests {
     func releasesWhileSiteHangs() async throws {
         try await holding { host in
             start(term: 1, on: host)
-            try await until { site.lease.annotations[EndpointHolder.annotation] != nil }
+            try await until { site.lease.annotations[EndpointController.annotation] != nil }
             site.hangs.withLock { $0 = true }
             let before = host.httpClient.calls.count
             try await host.passTime { host.httpClient.calls.count > before }
@@ -146,7 +146,7 @@ struct EndpointHolderTests {
     func acquiresRecordedAddressWithoutProbe() async throws {
         try await holding { host in
             start(term: 1, on: host)
-            try await until { site.lease.annotations[EndpointHolder.annotation] == "192.0.2.9" }
+            try await until { site.lease.annotations[EndpointController.annotation] == "192.0.2.9" }
             host.leadership.endTerm()
             try await until { host.addressChanges == [taken, deleted] }
             host.announcer.neighbours.withLock { $0 = ["192.0.2.9": ["02:99"]] }

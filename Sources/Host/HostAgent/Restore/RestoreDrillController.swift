@@ -1,4 +1,5 @@
 import APIMachinery
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -8,8 +9,9 @@ import ResourceClient
 
 /// Runs the cluster's restore drills while this host has its newest snapshot, and writes the outcome to the site's
 /// EdgeCluster. It needs no hub, and no private key: the host keeps the key of that one archive.
-struct RestoreDriller: Sendable {
-    private static let interval = Duration.seconds(10)
+struct RestoreDrillController: Component {
+    let name = "restore drill"
+    let interval: Duration? = .seconds(10)
 
     let namespace: String
     let configuration: AgentConfiguration
@@ -21,18 +23,10 @@ struct RestoreDriller: Sendable {
 
     private var directory: String { configuration.dataDirectory + "/drill" }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
+    func reconcile() async throws {
         // The plaintext of a drill that a crash has interrupted.
-        try await effects.files.remove(directory)
-        while true {
-            do {
-                if try await !snapshots.list().isEmpty, let client = try await site() { try await pass(at: client) }
-            } catch let error as StatusError {
-                logger.debug("cannot check for a restore drill", metadata: ["error": "\(error.message)"])
-            }
-            try await effects.time.sleep(for: Self.interval)
-        }
+        if try await effects.files.exists(directory) { try await effects.files.remove(directory) }
+        if try await !snapshots.list().isEmpty, let client = try await site() { try await pass(at: client) }
     }
 
     /// Runs the drill that is due, if it is this host's.

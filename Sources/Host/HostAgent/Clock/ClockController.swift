@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -7,7 +8,8 @@ import Logging
 ///
 /// A member of a cluster saves `HostClock.record` and the addresses of its NTP clients in `clock.json`. After a power
 /// failure, the site may need the time before it has an API server.
-actor ClockKeeper {
+actor ClockController: Component {
+    nonisolated let name = "clock"
     /// The time between two rounds, in the first minutes after a start and later.
     private static let intervals = (starting: Duration.seconds(5), running: Duration.seconds(60))
     /// How long chronyd gets to find the control plane before the hub is consulted.
@@ -71,13 +73,7 @@ actor ClockKeeper {
         try await save()
     }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        while true {
-            try await reconcile()
-            try await effects.time.sleep(for: isStarting ? Self.intervals.starting : Self.intervals.running)
-        }
-    }
+    nonisolated var interval: Duration? { isStarting ? Self.intervals.starting : Self.intervals.running }
 
     /// Performs one round.
     func reconcile() async throws {
@@ -96,7 +92,7 @@ actor ClockKeeper {
         try await save()
     }
 
-    private var isStarting: Bool { effects.time.uptime - start < HostClock.gracePeriod }
+    private nonisolated var isStarting: Bool { effects.time.uptime - start < HostClock.gracePeriod }
 
     // MARK: The hub
 

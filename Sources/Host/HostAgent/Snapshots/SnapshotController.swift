@@ -1,3 +1,4 @@
+import AgentRuntime
 import ClusterControllers
 import CorbelAPI
 import Datastores
@@ -11,7 +12,8 @@ import Snapshots
 
 /// Takes the EtcdSnapshots of a site as `SnapshotPlan` decides, and deletes old ones. It needs the site's API server,
 /// but not the hub. ``SnapshotCopier`` takes the archives off the host.
-struct SnapshotKeeper: Sendable {
+struct SnapshotController: Component {
+    let name = "snapshots"
     static let interval = Duration.seconds(5)
     private static let manager = "corbel-agent"
 
@@ -22,35 +24,27 @@ struct SnapshotKeeper: Sendable {
     let link: MachineLink
     let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
     let logger: Logger
+    /// The uptime before which a deletion that has failed is not repeated; `nil` before the first pass.
+    var nextDeletion: Duration?
 
     private var archives: HostSnapshots { HostSnapshots(record) }
     /// The directory of the datastore's snapshot until it is encrypted.
     private var scratch: String { record.directory + "/snapshot-scratch" }
     private var database: String { scratch + "/" + SnapshotArchive.database }
 
-    private var copier: SnapshotCopier {
+    var copier: SnapshotCopier {
         SnapshotCopier(archives: archives, hub: access.hub, time: effects.time, logger: logger)
     }
 
-    /// Runs until it is cancelled.
-    func run() async throws {
-        try await runTogether([
-            { try await keepRunning("snapshot keeper", time: effects.time, logger: logger, keep) },
-            { try await keepRunning("snapshot copier", time: effects.time, logger: logger, copier.run) },
-        ])
-    }
+    var interval: Duration? { Self.interval }
 
-    private func keep() async throws {
-        try await effects.files.remove(scratch)
-        var nextDeletion = Duration.zero
-        while true {
-            if let site = try await access.administrator() {
-                try await reconcile(site, &nextDeletion)
-            } else {
-                try await archives.removeSecrets()
-            }
-            try await effects.time.sleep(for: Self.interval)
-        }
+    mutating func reconcile() async throws {
+        // The plaintext of a snapshot that a crash has interrupted.
+        if nextDeletion == nil { try await effects.files.remove(scratch) }
+        var next = nextDeletion ?? .zero
+        defer { nextDeletion = next }
+        guard let site = try await access.administrator() else { return try await archives.removeSecrets() }
+        try await reconcile(site, &next)
     }
 
     /// - Parameter nextDeletion: The uptime before which a deletion that has failed is not repeated.

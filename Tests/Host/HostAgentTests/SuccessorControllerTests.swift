@@ -4,15 +4,15 @@ import Testing
 @testable import HostAgent
 
 @Suite("Hosts that return after a restore")
-struct SuccessorWatcherTests {
+struct SuccessorControllerTests {
     @Test(
         "A host leaves only for a later cluster that it is no member of",
         arguments: [("lost", 2, true), ("replaced", 2, true), ("lost", 3, false), ("member", 0, false)])
     func recognizesSuccessor(host: String, epoch: Int, leaves: Bool) {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.members = ["member"]
-        #expect(SuccessorWatcher.restore(of: cluster, without: host, epoch: epoch) == nil)
+        #expect(SuccessorController.restore(of: cluster, without: host, epoch: epoch) == nil)
         cluster.restoredFrom = RestorePoint(json: ["id": "r", "epoch": 3, "lostHosts": ["lost"]])
-        #expect(SuccessorWatcher.restore(of: cluster, without: host, epoch: epoch) == (leaves ? "r" : nil))
+        #expect(SuccessorController.restore(of: cluster, without: host, epoch: epoch) == (leaves ? "r" : nil))
     }
 }

@@ -1,32 +1,39 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
 
 /// Reads how much of its CPU, memory and disk the host uses.
-struct ResourceWatcher: Sendable {
-    private static let interval = Duration.seconds(60)
+struct ResourceReporter: Component {
+    let name = "resource usage"
+    let interval: Duration? = .seconds(60)
 
     let effects: HostEffects
     /// A directory on the disk for persistent data.
     let dataDirectory: String
 
-    /// Runs until it is cancelled. Calls `report` after each sample.
-    func run(_ report: @Sendable (ResourceUsage) async -> Void) async throws {
-        var averager = UsageAverager()
-        var last = ProcessorTime()
-        while true {
-            var sample = ResourceUsage()
-            // A resource that cannot be read is left out of this sample.
-            if let time = try? await processorTime() {
-                sample.cpu = Self.percent(time.busy - last.busy, of: time.total - last.total)
-                last = time
-            }
-            sample.memory = try? await memory()
-            sample.disk = try? await disk()
-            averager.record(sample)
-            await report(averager.reported)
-            try await effects.time.sleep(for: Self.interval)
+    private let report: @Sendable (ResourceUsage) async -> Void
+    private var averager = UsageAverager()
+    private var last = ProcessorTime()
+
+    /// - Parameter report: Called after each sample.
+    init(effects: HostEffects, dataDirectory: String, report: @escaping @Sendable (ResourceUsage) async -> Void) {
+        self.effects = effects
+        self.dataDirectory = dataDirectory
+        self.report = report
+    }
+
+    mutating func reconcile() async {
+        var sample = ResourceUsage()
+        // A resource that cannot be read is left out of this sample.
+        if let time = try? await processorTime() {
+            sample.cpu = Self.percent(time.busy - last.busy, of: time.total - last.total)
+            last = time
         }
+        sample.memory = try? await memory()
+        sample.disk = try? await disk()
+        averager.record(sample)
+        await report(averager.reported)
     }
 
     private func processorTime() async throws -> ProcessorTime? {

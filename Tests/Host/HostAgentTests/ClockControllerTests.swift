@@ -1,3 +1,4 @@
+import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -7,7 +8,7 @@ import Testing
 
 @testable import HostAgent
 
-@Suite struct ClockKeeperTests {
+@Suite struct ClockControllerTests {
     private static let hubTime = ManualClock.start + .seconds(400 * 86_400)
     private static let correction = "date --utc --set=\(hubTime.rfc3339Micro)"
     private let ca: CertificateAuthority
@@ -37,7 +38,7 @@ import Testing
 
     /// Runs two rounds, and returns the commands that have set the clock.
     private func corrections(on host: TestHost) async throws -> [String] {
-        let keeper = try await ClockKeeper(
+        let keeper = try await ClockController(
             host.configuration, effects: host.effects, hub: host.hub, logger: host.logger)
         for _ in 0..<2 { try await keeper.reconcile() }
         return host.commands.lines.filter { $0.hasPrefix("date") }

@@ -1,0 +1,278 @@
+import APIServer
+import AgentRuntime
+import ClusterControllers
+import CorbelAPI
+import Effects
+import HostStateMachine
+import Logging
+import Registry
+import ResourceClient
+
+/// Assembles the components of a registered agent.
+struct AgentServices: Sendable {
+    let configuration: AgentConfiguration
+    let effects: HostEffects
+    let record: HostRecordFiles
+    let hub: HubLink
+    let trials: SiteTrials
+    let registration: HostRegistrationRecord
+    let runtime: ComponentRuntime
+    let logger: Logger
+    let directory: SiteDirectory
+    let access: SiteAccess
+    let link: MachineLink
+    let system: SystemLink
+    let handover: SiteHandover
+    let cache: ContentCache
+    var localManagement: LocalManagement?
+
+    init(
+        configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
+        trials: SiteTrials,
+        registration: HostRegistrationRecord, runtime: ComponentRuntime, logger: Logger
+    ) {
+        self.configuration = configuration
+        self.record = record
+        self.hub = hub
+        self.trials = trials
+        self.registration = registration
+        self.runtime = runtime
+        self.logger = logger
+        let directory = SiteDirectory(configuration, files: effects.files)
+        let handover = SiteHandover(
+            hostName: configuration.name, leadership: SiteLeadership(), directory: directory, time: effects.time)
+        self.handover = handover
+        var wrapped = effects
+        wrapped.power = HandoverPower(machine: effects.power, handover: handover)
+        self.effects = wrapped
+        let access = SiteAccess(
+            effects: effects, directory: directory, hub: hub,
+            balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
+        self.directory = directory
+        self.access = access
+        link = MachineLink(
+            hostName: registration.name, address: configuration.address, namespace: registration.namespace,
+            owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
+        system = SystemLink(registration, hub: hub, machine: link, trials: trials, time: effects.time, logger: logger)
+        let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
+        let fetcher = ContentFetcher(
+            registry: Registry(
+                directory: record.contentDirectory, files: effects.files, time: effects.time, random: effects.random),
+            images: HostImages(
+                keyDirectory: record.trustedKeyDirectory, files: effects.files, slots: effects.slots, logger: logger),
+            sources: { await clients.sources() }, room: { try await record.imageRoom() })
+        cache = ContentCache(fetcher, time: effects.time, logger: logger)
+    }
+
+    /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent and the host has handed over.
+    func run(from facts: HostFacts, until shutdown: Signal) async throws {
+        try await runTogether([
+            { try await runtime.run(siteComponents + hubComponents(until: shutdown) + contentComponents) },
+            {
+                // The handover needs the components above. All others stop at once, so that the programs that systemd
+                // kills do not count as failures.
+                try await runTogether([{ try await manageHost(from: facts) }, shutdown.wait])
+                if shutdown.isSent { await Signal().wait() }
+            },
+            {
+                await shutdown.wait()
+                try Task.checkCancellation()
+                try await handover.shutDown {}
+            },
+        ])
+    }
+
+    /// Runs tasks, reports, and handles users' requests, until it is cancelled.
+    private func manageHost(from facts: HostFacts) async throws {
+        let (events, continuation) = AsyncStream<HostEvent>.makeStream()
+        let send: @Sendable (HostEvent) -> Void = { continuation.yield($0) }
+        // Shared, since its lock serializes tasks and the components that change the configuration.
+        let executor = self.executor
+        let driver = HostDriver(
+            effects: effects, executor: executor, handover: handover, facts: facts,
+            report: { [link] in
+                await executor.stages.observe($0)
+                await link.record($0)
+            }, deliver: deliverReports,
+            logger: logger)
+        let components = stateComponents(facts, send) + hostComponents(facts, executor)
+        try await runTogether([
+            { try await runtime.run(components) },
+            {
+                await executor.stages.agentDidStart(in: facts.booted)
+                try await executor.stages.waitForBoot()
+                try await ImageImport(effects: effects, logger: logger).waitUntilDone()
+                try await driver.run(events, send: send)
+            },
+        ])
+    }
+
+    /// Those that send the state machine its events, and report the host's state.
+    private func stateComponents(_ facts: HostFacts, _ send: @escaping @Sendable (HostEvent) -> Void) -> [any Component]
+    {
+        let reader = HealthReader(
+            effects: effects, hostName: configuration.name, address: configuration.address, site: access, record: record
+        )
+        return [
+            Service("tasks") {
+                try await link.watch { spec in
+                    await prepare(for: spec)
+                    send(.specChanged(spec))
+                }
+            },
+            Service("reports") { await link.deliverChanges() },
+            SystemController(link: system, settings: settings, send: send),
+            HealthReporter(
+                interval: configuration.healthInterval, reader: reader, link: link, runtime: runtime,
+                localManagement: localManagement, send: send),
+            CertificateReporter(checker: CertificateChecker(effects: effects, record: record), send: send),
+            ResourceReporter(effects: effects, dataDirectory: configuration.dataDirectory) { await link.record($0) },
+            InventoryReporter(registration: registration, facts: facts, effects: effects, record: record, hub: hub),
+            TrialMonitor(effects: effects, record: record, isCommitted: { await link.isCommitted }),
+        ]
+    }
+
+    /// Those that act on the host outside its tasks.
+    private func hostComponents(_ facts: HostFacts, _ executor: ActionExecutor) -> [any Component] {
+        let requests = HostRequestHandler(
+            configuration: configuration, bootID: facts.bootID, effects: effects, hub: hub, machine: link,
+            logger: logger)
+        let preparer = RestorePreparer(
+            registration: registration, executor: executor, hub: hub, machine: link, logger: logger)
+        return requests.all + [
+            ReconcileStageController(executor: executor), AccessController(executor: executor),
+            SiteFinder(
+                registration: registration, effects: effects, hub: hub, directory: directory, access: access,
+                logger: logger),
+            PivotImporter(
+                registration: registration, configuration: configuration, effects: effects, hub: hub, machine: link,
+                access: access, logger: logger),
+            Service("restore", preparer.run),
+            RestoreDrillController(
+                namespace: registration.namespace, configuration: configuration, effects: effects,
+                snapshots: HostSnapshots(record), site: { [access] in try await access.administrator() },
+                logger: logger),
+            SuccessorController(
+                registration: registration, access: access, settings: settings,
+                exit: ClusterExit(configuration: configuration, effects: effects, machine: link), logger: logger),
+        ]
+    }
+
+    /// Those that connect the host to its site, and serve the site.
+    private var siteComponents: [any Component] {
+        let leader = SiteLeader(
+            registration: registration, effects: effects, hub: hub, access: access, leadership: handover.leadership,
+            holder: EndpointController(
+                namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
+                directory: directory, leadership: handover.leadership, logger: logger),
+            layerContent: { [cache] in try await cache.layerContent($0) }, runtime: runtime, logger: logger)
+        let route = FallbackRoute(address: configuration.address, effects: effects)
+        let own: [any Component] = [
+            Service("balancer", balance), APIServerProber(access: access, time: effects.time),
+            HostCertificateRequester(registration: registration, access: access, logger: logger),
+            FallbackRouteController(route: route, isMember: record.hasSettings), snapshots, snapshots.copier,
+            DatastoreController(configuration: configuration, effects: effects, link: link, logger: logger),
+            Service("revocation") { try await handover.yieldWhileRevoked(hub.session) },
+        ]
+        guard let port = configuration.metricsPort else { return leader.components + own }
+        let endpoint = MetricsEndpoint {
+            await link.metrics(isLeader: handover.leadership.term != nil).gauges + Metric.ofProcess(effects.files)
+        }
+        let metrics = Service("metrics") {
+            try await endpoint.serve(on: configuration.address, port: port, logger: logger)
+        }
+        return leader.components + own + [metrics]
+    }
+
+    /// Those that hold the session with the hub, serve its requests to the site, and relay for neighbours.
+    ///
+    /// - Parameter shutdown: Sent when the host has another hub. systemd then starts the agent again.
+    private func hubComponents(until shutdown: Signal) -> [any Component] {
+        let connections = UserConnections(
+            namespace: registration.namespace, effects: effects, hub: hub, access: access, logger: logger)
+        let dryRunner = DryRunner(
+            hubURL: hub.url, httpClient: { await hub.httpClient() },
+            site: { try await access.isReady() ? access.administrator() : nil }, time: effects.time, logger: logger)
+        let requests = SiteRequests(
+            connections: configuration.acceptsConnections ? connections : nil, dryRunner: dryRunner)
+        let relay = HubRelay(address: configuration.address, namespace: registration.namespace, access: access)
+        let session = HubSession(
+            of: registration.key, hub: hub, time: effects.time, random: effects.random, logger: logger,
+            neighbours: relay.neighbours, received: requests.receive)
+        return [
+            Service("hub session") { try await session.run() }, Service("hub relay", relay.run),
+            Service("site requests", requests.run), InstanceReporter(namespace: registration.namespace, access: access),
+            HubMoveController(
+                configuration: configuration, registration: registration, access: access, logger: logger,
+                shutdown: shutdown),
+        ]
+    }
+
+    private func deliverReports() async {
+        await link.deliverIfPossible()
+        await system.deliverProgress()
+    }
+
+    /// Those that fetch, keep and serve content.
+    private var contentComponents: [any Component] {
+        let site = SiteContentReader(link: link, access: access)
+        let preloaded = PreloadedContent(dataDirectory: configuration.dataDirectory, files: effects.files)
+        let keeper = ContentController(
+            cache: cache, plan: { try await site.plan() },
+            reported: { [link] in await link.machine?.content?.revisions ?? [] },
+            report: { [link] in await link.record($0) },
+            keepsAll: { [link] in try await preloaded.isKept(hasJoined: await link.machine?.hasBootstrapped == true) },
+            time: effects.time, logger: logger)
+        let servers = ContentServers(
+            address: configuration.address, registration: registration, cache: cache, site: site, access: access,
+            effects: effects, logger: logger, reachability: { [hub] in hub.session.value.reachability })
+        return [
+            Service("downloads") { await cache.run() }, Service("content", keeper.run),
+            Service("image mirror", servers.serveMirror), Service("content server", servers.servePeers),
+        ]
+    }
+
+    /// Fetches the settings of the host's task while the cluster's owner is reachable.
+    private func prepare(for spec: HostSpec) async {
+        guard let target = spec.task?.target else { return }
+        do {
+            try await settings.prepare(for: target)
+        } catch {
+            logger.info(
+                "cannot prefetch the settings of a revision",
+                metadata: ["revision": "\(target.revision)", "error": "\(error)"])
+        }
+    }
+
+    private var snapshots: SnapshotController {
+        SnapshotController(
+            configuration: configuration, effects: effects, record: record, access: access, link: link,
+            layerContent: { [cache] in try await cache.layerContent($0) }, logger: logger)
+    }
+
+    private var settings: SettingsReader {
+        SettingsReader(
+            configuration: configuration, record: record,
+            owner: { [link, hub] in
+                guard let owner = await link.owner() else { return nil }
+                // The site verified its revisions on receipt. Its API server may encode numbers differently, which
+                // would break the signature.
+                let key = owner.name == OwnerClients.hub ? await hub.revisionKey : nil
+                return (owner.client, owner.namespace, key)
+            })
+    }
+
+    var executor: ActionExecutor {
+        let images = ImageDownloader(cache: cache, effects: effects)
+        return ActionExecutor(
+            configuration: configuration, effects: effects, record: record, images: images, settings: settings,
+            site: access, trials: trials, logger: logger, localManagement: localManagement, handover: handover)
+    }
+
+    /// Forwards this host's connections to its site to an API server that is ready.
+    private func balance() async throws {
+        try await effects.balancer.forward(
+            from: access.balancer, isVirtual: false, to: { [directory] in await directory.backends() },
+            onListening: { [logger] port in logger.info("the balancer is listening", metadata: ["port": "\(port)"]) })
+    }
+}
