@@ -1,4 +1,4 @@
-"""Reverts a value that was rolled out, and a system whose rollout halted on the second host."""
+"""Reverts a value that was rolled out, a profile that was edited in place, and a system that halted halfway."""
 
 import json
 
@@ -22,6 +22,13 @@ def run(test: Scenario):
     test.expect("the page has the new greeting", lambda: (GREETING in fetch(control.address), ""))
     revert(test)
     test.expect("the page has its previous greeting", lambda: ("Hello from the edge" in fetch(control.address), ""))
+
+    test.say("the profile is edited in place")
+    test.roll_out(test.propose(test.lab.change(FIRST_VERSION, web={"values": f"greeting: {GREETING}"})))
+    test.expect("the page has the new greeting", lambda: (GREETING in fetch(control.address), ""))
+    revert(test)
+    test.expect("the page has its previous greeting", lambda: ("Hello from the edge" in fetch(control.address), ""))
+    test.lab.hub.apply(*test.lab.change(FIRST_VERSION))
 
     system = systems.system(**NEXT_SYSTEM)
     break_other_systems(worker)

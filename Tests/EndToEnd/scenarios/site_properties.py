@@ -1,4 +1,4 @@
-"""A host gets a proxy with a password, a CA, DNS and NTP from the hub, and undoes an address that cuts it off."""
+"""A host gets a proxy with a password, a CA, DNS and NTP before and after it joins, and undoes a wrong address."""
 
 import base64
 import json
@@ -9,7 +9,7 @@ import checks
 import processes
 from lab.api import field
 from lab.host import Host
-from lab.lab import resource
+from lab.lab import control_plane, resource
 from lab.network import HUB_ADDRESS
 from lab.shell import LabError, run as run_command
 from scenario import Scenario
@@ -22,8 +22,7 @@ TRIAL = 240
 
 
 def run(test: Scenario):
-    [host] = test.provision(1)
-    before = processes.Snapshot([host])
+    [host] = test.start_hosts(1)
     ca = test.lab.directory / "site-ca.pem"
     run_command("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=site",
                 "-out", ca)
@@ -32,8 +31,18 @@ def run(test: Scenario):
         "caCertificates": [ca.read_text()], "nameservers": ["192.0.2.53"], "ntpServers": ["192.0.2.123"],
     }
     with proxy(test) as log:
-        test.lab.hub.apply(secret(), edge_host(host, site))
+        test.say("without a cluster, the host gets a task at once")
+        test.lab.hub.apply(edge_host(host, {"proxy": {"httpProxy": f"http://{HUB_ADDRESS}:9"}}))
+        expect_condition(test, host, "RolledBack")
+        test.lab.hub.apply(edge_host(host, {"nameservers": site["nameservers"]}))
         expect_condition(test, host, "Applied")
+
+        test.say("as a member, it waits for an approved update")
+        test.create_cluster([control_plane([host])])
+        before = processes.Snapshot([host])
+        update = test.propose([secret(), edge_host(host, site)])
+        test.check("nothing has changed yet", not is_proxied(host) and not before.restarted())
+        test.roll_out(update, "--downtime")
         check_settings(test, host, ca.read_text())
         test.expect("the proxy carries the agent's connections",
                     lambda: (f"CONNECT {HUB_ADDRESS}:{test.lab.hub.port}" in log.read_text() and is_proxied(host), ""))
@@ -46,8 +55,10 @@ def run(test: Scenario):
         test.check("a plan refuses another address for a member",
                    plan.returncode == 1 and "must keep its address" in refusal, refusal)
 
-        test.lab.hub.apply(edge_host(host, site | port("198.51.100.11")))
-        expect_condition(test, host, "RolledBack")
+        update = test.propose([edge_host(host, site | port("198.51.100.11"))])
+        test.approve(update, "--downtime")
+        test.expect_phase(update, "Halted")
+        test.roll_out(test.propose([edge_host(host, site)]), "--downtime")
         addresses = host.run("ip", "-brief", "address", "show", "eth0")
         test.check("the host has only its old address", host.address in addresses and "198.51" not in addresses,
                    addresses)
@@ -119,7 +130,8 @@ def check_settings(test: Scenario, host: Host, ca: str):
 
 def check_password_is_hidden(test: Scenario, host: Host):
     places = {
-        "the EdgeHost": json.dumps(checks.edge_host(test, host)), "the hub's log": test.lab.hub.log.read_text(),
+        "the EdgeHost": json.dumps(checks.edge_host(test, host)), "the updates": json.dumps(test.lab.updates()),
+        "the hub's log": test.lab.hub.log.read_text(),
         "the journal": host.run("journalctl", "--no-pager"),
         "the units": host.run("systemctl", "show", "containerd", "kubelet", "corbel-agent"),
     }

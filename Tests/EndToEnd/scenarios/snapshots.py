@@ -59,7 +59,8 @@ def use_bucket(test: Scenario, hosts):
     own_key = lab.directory / "own.agekey"
     run_program("age-keygen", "-o", own_key)
     backup = {"recipient": run_program("age-keygen", "-y", own_key).strip(), "s3": S3}
-    lab.hub.apply(CREDENTIALS, edge_cluster([control_plane(hosts)], backup=backup))
+    test.roll_out(test.propose([CREDENTIALS, edge_cluster([control_plane(hosts)], backup=backup)]))
+    test.expect("the policy is in effect", lambda: ("s3" in lab.cluster()["status"]["settings"].get("backup", {}), ""))
     remote = f"{CLUSTER}.remote"
     lab.hub.corbel("snapshot", "create", CLUSTER, "--name", "remote", "--timeout", "3m")
     test.check("a snapshot goes to the bucket", f"edge/default/{remote}/" in listing(), listing())
