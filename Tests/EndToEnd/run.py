@@ -25,7 +25,7 @@ SCENARIOS = {
 SHORT_PERIODS = {"healthSeconds": 3, "settleSeconds": 3, "trialSeconds": 12}
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
-    "bad-settings", "certificate-renewal", "cis", "etcd-full", "forecasts", "kubernetes-upgrade",
+    "bad-settings", "certificate-renewal", "cis", "damaged-files", "etcd-full", "forecasts", "kubernetes-upgrade",
     "kubernetes-upgrade-broken", "reference-site", "rehearsal", "repair", "restore", "site-operations",
     "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds", "without-kube-proxy",
 }

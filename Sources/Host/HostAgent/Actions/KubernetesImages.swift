@@ -33,9 +33,24 @@ struct KubernetesImages: Sendable {
     /// Keeps an image of the cache, and removes those that no slot names, apart from `previous`.
     func add(_ digest: String, keeping previous: String?) async throws {
         let image = try Self.parse(digest)
-        let file = Registry.path(ofBlob: image, in: ContentItem.Area.systems.repository, below: cacheDirectory)
         let kept = try previous.map { [try Self.parse($0).hexadecimal] } ?? []
-        try await run("add", image, [file] + kept)
+        try await run("add", image, [cachedFile(of: image)] + kept)
+    }
+
+    /// Whether the host has an image, and it matches its digest.
+    func isIntact(_ digest: String) async throws -> Bool {
+        let arguments = ["verify", try Self.parse(digest).hexadecimal]
+        return try await commands.run(Command(Self.program, arguments, timeout: Self.timeout)).isSuccess
+    }
+
+    /// Replaces an image with that in the cache. kubelet restarts if it runs from this image.
+    func restore(_ digest: String) async throws {
+        let image = try Self.parse(digest)
+        try await run("restore", image, [cachedFile(of: image)])
+    }
+
+    private func cachedFile(of image: Digest) -> String {
+        Registry.path(ofBlob: image, in: ContentItem.Area.systems.repository, below: cacheDirectory)
     }
 
     func mount(_ digest: String) async throws -> Mounted {

@@ -23,6 +23,7 @@ public struct FirstBoot: Sendable {
     private var path: String { "\(directory)/agent.json" }
     private var installerPath: String { "\(directory)/\(DiskContent.installerUserDataFile)" }
     private var userDataPath: String { "\(directory)/\(DiskContent.userDataFile)" }
+    private var userDataFile: RecoverableFile { RecoverableFile(userDataPath, files: files) }
 
     /// - Parameter directory: Where the data partition is mounted.
     public init(
@@ -44,7 +45,7 @@ public struct FirstBoot: Sendable {
         if platform == .vmware, let volume = await GuestPlatform.guestInfo(commands: commands) {
             return try await adopt(volume)
         }
-        let registration = try HostUserData(try await document(at: userDataPath)).registration
+        let registration = try HostUserData(try await storedUserData()).registration
         let hasHub = registration.hubURL != nil || registration.isLocal
         for poll in 0..<(hasHub ? 1 : Self.polls) {
             if poll > 0 { try await time.sleep(for: Self.pollInterval) }
@@ -62,9 +63,9 @@ public struct FirstBoot: Sendable {
         else { return false }
         _ = try await address()
         guard let volume = try await platform.userData(http: http()) else { return false }
-        let before = try await document(at: userDataPath)
+        let before = try await storedUserData()
         try await adopt(volume)
-        return try await document(at: userDataPath) != before
+        return try await storedUserData() != before
     }
 
     private func adopt(_ volume: CIDataVolume) async throws {
@@ -73,7 +74,7 @@ public struct FirstBoot: Sendable {
             throw EffectError(
                 .invalid, "install.encrypted_partitions: this disk was made without it; make a new one with it")
         }
-        try await files.writeDurably(userDataPath, merged.encoded, mode: 0o600)
+        try await userDataFile.write(merged)
     }
 
     /// Writes `agent.json`, the hub's CA, the token and the host name, once the host has an address. Does nothing on a
@@ -91,7 +92,7 @@ public struct FirstBoot: Sendable {
             }
             configuration = saved
         }
-        let userData = try HostUserData(try await document(at: userDataPath))
+        let userData = try HostUserData(try await storedUserData())
         let registration = userData.registration
         if let port = userData.localUIPort { configuration["localUIPort"] = JSONValue(port) }
         if registration.isLocal {
@@ -159,10 +160,12 @@ public struct FirstBoot: Sendable {
         try await files.writeDurably(path, Array((configuration.prettyText + "\n").utf8), mode: 0o600)
     }
 
+    private func storedUserData() async throws -> JSONValue { try await userDataFile.document(logger: logger) ?? [:] }
+
     /// The agent deletes the token when it has registered, so no other file may keep it.
     private func removeTokenFromUserData() async throws {
-        let userData = HostUserData.removingToken(from: try await document(at: userDataPath))
-        try await files.writeDurably(userDataPath, userData.encoded, mode: 0o600)
+        let userData = HostUserData.removingToken(from: try await storedUserData())
+        try await userDataFile.write(userData)
         try await files.remove(installerPath)
     }
 

@@ -14,7 +14,7 @@ struct HostReset: Sendable {
     /// its cluster to.
     private static let files = [
         "identity", "snapshots", "archives", "snapshot-destination", "snapshot-scratch", "restore", "drill", "local",
-        "site-properties.json",
+        "site-properties.json.last-good", "site-properties.json",
     ]
 
     let host: AgentHost

@@ -1,9 +1,10 @@
+import CorbelAPI
 public import Effects
 public import Logging
 
 /// A small file that the agent cannot run without, with a copy of its last valid content next to it.
 ///
-///     agent.json             the file, which is never changed: invalid content may be a user's edit
+///     agent.json             the file, which is never repaired: invalid content may be a user's edit
 ///     agent.json.last-good   the copy, updated while the file is valid, and used while it is not
 public struct RecoverableFile: Sendable {
     private let path: String
@@ -49,6 +50,17 @@ public struct RecoverableFile: Sendable {
             logger.warning("using the last good copy of a file", metadata: ["file": "\(path)", "error": "\(error)"])
             return copy
         }
+    }
+
+    /// Returns a JSON file, or its copy if it is damaged; `nil` if the file does not exist.
+    func document(logger: Logger) async throws -> JSONValue? {
+        guard try await files.exists(path) else { return nil }
+        return try JSONValue(parsing: try await read(limit: 8 << 20, logger: logger) { _ = try JSONValue(parsing: $0) })
+    }
+
+    /// Replaces the file and its copy, so that the copy keeps nothing that was removed.
+    func write(_ document: JSONValue) async throws {
+        for file in [path, copyPath] { try await files.writeDurably(file, document.encoded, mode: 0o600) }
     }
 
     /// Replaces the copy. It may be a key, so only its owner can read it.

@@ -10,7 +10,7 @@ import Logging
 ///     user-data.json         the host's own user data
 ///     site-properties.json   what the hub has sent; see ``SiteRecord``
 ///
-/// A damaged file counts as empty: DHCP may still lead the host to its hub.
+/// A file that is damaged together with its copy counts as empty: DHCP may still lead the host to its hub.
 struct SiteStore: Sendable {
     let directory: String
     let files: any FileStore
@@ -24,14 +24,13 @@ struct SiteStore: Sendable {
     func ownProperties() async -> SiteProperties { await userData()?.site ?? SiteProperties() }
 
     func save(_ record: SiteRecord) async throws {
-        try await files.writeDurably("\(directory)/site-properties.json", record.json.encoded, mode: 0o600)
+        try await RecoverableFile("\(directory)/site-properties.json", files: files).write(record.json)
     }
 
     private func read<Value>(_ name: String, as parse: (JSONValue) throws -> Value) async -> Value? {
         let path = "\(directory)/\(name)"
         do {
-            guard try await files.exists(path) else { return nil }
-            return try parse(try JSONValue(parsing: try await files.read(path, limit: 8 << 20)))
+            return try await RecoverableFile(path, files: files).document(logger: logger).map(parse)
         } catch {
             logger.warning("ignoring a file's site properties", metadata: ["file": "\(path)", "error": "\(error)"])
             return nil

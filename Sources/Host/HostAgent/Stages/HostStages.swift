@@ -76,12 +76,10 @@ public struct HostStages: Sendable {
 
     /// Removes the cluster's SSH keys from the user data of a provisioned machine. They could never be revoked there.
     func removeProvisionedKeys() async throws {
-        let path = "\(boot.dataDirectory)/\(DiskContent.userDataFile)"
-        guard try await files.exists(path) else { return }
-        var document = try JSONValue(parsing: try await files.read(path, limit: 8 << 20))
+        guard var document = try await userDataFile.document(logger: logger) else { return }
         guard document["corbel", "provisioned"] == true, document["ssh_authorized_keys"] != nil else { return }
         document["ssh_authorized_keys"] = nil
-        try await files.writeDurably(path, document.encoded, mode: 0o600)
+        try await userDataFile.write(document)
     }
 
     /// Returns the paths that the host's own user data and its cluster make persistent in this boot.
@@ -95,10 +93,12 @@ public struct HostStages: Sendable {
         try await ownUserData().map { [StageSource(origin: .host, document: $0.cloudConfig)] } ?? []
     }
 
+    private var userDataFile: RecoverableFile {
+        RecoverableFile("\(boot.dataDirectory)/\(DiskContent.userDataFile)", files: files)
+    }
+
     private func ownUserData() async throws -> HostUserData? {
-        let path = "\(boot.dataDirectory)/\(DiskContent.userDataFile)"
-        guard try await files.exists(path) else { return nil }
-        return try HostUserData(JSONValue(parsing: try await files.read(path, limit: 8 << 20)))
+        try await userDataFile.document(logger: logger).map { try HostUserData($0) }
     }
 
     /// - Throws: ``HostFailure``, as `stageFailed` unless the task is cancelled.
