@@ -89,7 +89,8 @@ extension Script {
     /// Maps a number from 0 to 1 to the first change. The choices cover every `Impact` on hosts.
     private static func request(_ choice: Double) -> [(variable: String, value: String)] {
         switch choice {
-        case ..<0.6: [("os", "2.0.0")]
+        case ..<0.54: [("os", "2.0.0")]
+        case ..<0.6: [("proxy", "two")]
         case ..<0.66: [("os", "2.0.0"), ("kubernetes", "1.34.1")]
         case ..<0.69: [("boot", "two")]
         case ..<0.72: [("kubelet", "two")]

@@ -6,7 +6,7 @@ import Revisions
 /// image of its own.
 ///
 /// Three more are host settings with different impacts: `boot` reboots hosts, `kubelet` restarts their services, and
-/// `reconcile` reloads their configuration.
+/// `reconcile` reloads their configuration. `proxy` is no variable, but a site property.
 struct SimulatedProfiles: RevisionResolver {
     static let firstSystem = "1.0.0"
     static let firstKubernetes = "1.33.6"
@@ -50,9 +50,19 @@ struct SimulatedProfiles: RevisionResolver {
         return .resolved(ResolvedRevision(spec: revision.spec))
     }
 
+    static func set(_ name: String, to value: String, in cluster: inout EdgeCluster) {
+        guard name == "proxy" else {
+            cluster.variables[name] = .string(value)
+            return
+        }
+        cluster.siteProperties.json["proxy"] = ["httpProxy": .string("http://\(value):3128")]
+    }
+
     /// Returns the host settings in a cluster's spec, by variable.
     static func settings(of cluster: EdgeCluster) -> [String: JSONValue] {
-        cluster.variables.filter { ["boot", "kubelet", "reconcile"].contains($0.key) }
+        var settings = cluster.variables.filter { ["boot", "kubelet", "reconcile"].contains($0.key) }
+        settings["proxy"] = cluster.siteProperties.proxy?.json
+        return settings
     }
 
     /// Returns the host settings in a revision, by variable.
@@ -63,7 +73,7 @@ struct SimulatedProfiles: RevisionResolver {
         }
         let all = [
             "boot": value(.os, "stages", "boot"), "kubelet": value(.k8s, "cluster", "config"),
-            "reconcile": value(.os, "stages", "reconcile"),
+            "reconcile": value(.os, "stages", "reconcile"), "proxy": revision.settings.site.properties.proxy?.json,
         ]
         return all.compactMapValues { $0 }
     }

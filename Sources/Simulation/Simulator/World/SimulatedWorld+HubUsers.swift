@@ -29,7 +29,7 @@ extension SimulatedWorld {
         case .setVariable(let name, let value):
             log("a user sets \(name) of \(sites[site].cluster) to \(value)")
             hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
-                $0.variables[name] = .string(value)
+                SimulatedProfiles.set(name, to: value, in: &$0)
             }
             acknowledge(EdgeCluster.key(namespace: Self.namespace, name: sites[site].cluster), on: .hub)
         case .window(let delay, let length): setWindow(at: site, after: delay, for: length)
