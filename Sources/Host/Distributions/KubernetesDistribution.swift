@@ -104,11 +104,17 @@ public protocol KubernetesDistribution: Sendable {
     /// server for this, since its own is unusable once its certificate has expired. A worker needs the credential with
     /// which it joins.
     func renewCertificates(_ node: NodeSpecification) throws -> [HostStep]
+
+    /// Returns the steps that create a damaged certificate again, ahead of ``renewCertificates(_:)``; `nil` if the
+    /// distribution cannot do that.
+    func regenerate(_ certificate: NodeCertificate) -> [HostStep]?
     /// Stops Kubernetes and wipes its data. The host keeps its own identity.
     func reset(_ node: NodeSpecification) -> [HostStep]
 }
 
 extension KubernetesDistribution {
+    public func regenerate(_: NodeCertificate) -> [HostStep]? { nil }
+
     public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
     public func containerImages(defaults: [String], values: JSONValue) -> [String] { defaults }
 }

@@ -10,3 +10,8 @@ public struct NodeCertificate: Sendable, Hashable {
         self.paths = paths
     }
 }
+
+extension NodeCertificate {
+    /// The file of the private key, if that is apart from the certificate.
+    public var keyPath: String? { paths.first.flatMap { $0.hasSuffix(".crt") ? $0.dropLast(3) + "key" : nil } }
+}

@@ -1,4 +1,4 @@
-"""A host that boots with a damaged Kubernetes image and damaged site properties repairs both by itself."""
+"""A host repairs its damaged Kubernetes image, site properties and certificates by itself."""
 
 import checks
 from lab.lab import control_plane
@@ -11,16 +11,25 @@ SERVER = "192.0.2.53"
 def run(test: Scenario):
     [host] = test.start_hosts(1)
     test.create_cluster([control_plane([host])], site={"nameservers": [SERVER]})
-    host.cut_power()
-    [image] = host.path("/var/lib/corbel/kubernetes").iterdir()
-    # The lab's hosts may share the file's content, so it is replaced instead of overwritten.
-    for file in [image, host.path("/var/lib/corbel/site-properties.json")]:
+    store = "/var/lib/corbel/kubernetes"
+    [digest] = host.run("ls", store).split()
+    cached = host.run("find", "/var/lib/corbel/content", "-type", "f", "-samefile", f"{store}/{digest}").split()
+    # kubelet still runs from the image, so its files are replaced instead of overwritten.
+    for file in map(host.path, [f"{store}/{digest}", *cached, "/var/lib/corbel/site-properties.json"]):
         file.unlink()
         file.write_bytes(bytes(4096))
+    host.cut_power()
     host.power_on()
     checks.expect_rejoined(test, [host])
-    test.check("the host has its image again", image.stat().st_size > 4096)
+    test.check("the host has its image again", host.run("sha256sum", f"{store}/{digest}").startswith(digest))
     servers = host.run("resolvectl", "dns")
     test.check("it has kept its DNS server", SERVER in servers, servers)
+
+    test.say("certificates, a key and a kubeconfig are empty after a power cut")
+    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf"]
+    host.run("truncate", "--size=0", *[f"/etc/kubernetes/{name}" for name in names])
+    host.cut_power()
+    host.power_on()
+    checks.expect_rejoined(test, [host])
     test.expect_green()
     checks.expect_web(test, [host])

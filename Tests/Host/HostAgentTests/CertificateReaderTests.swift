@@ -113,6 +113,20 @@ struct CertificateReaderTests {
         #expect(await days() == 300)
     }
 
+    @Test(
+        "A damaged certificate or key is due at once, and a missing one is not",
+        arguments: [
+            ("pki/etcd/peer.crt", true), ("pki/apiserver.key", true), ("scheduler.conf", true), ("other", false),
+        ])
+    func findsDamage(file: String, isDue: Bool) async throws {
+        let files = ["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text, "/etc/kubernetes/\(file)": ""]
+        let host = try TestHost(files: files)
+        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
+        try await record.save(settings: SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
+        let check = try await CertificateChecker(effects: host.effects, record: record).check()
+        #expect((check?.remaining == .zero) == isDue)
+    }
+
     @Test("A certificate from a clock that was ahead is recognized", arguments: [0, 86_400])
     func findsPrematureCertificate(ahead: Int) async throws {
         let reader = CertificateReader(

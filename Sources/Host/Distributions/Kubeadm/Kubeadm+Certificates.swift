@@ -42,6 +42,19 @@ extension Kubeadm {
         return try files(node) + [renew, sync] + renewKubelet + restart + [sync]
     }
 
+    public func regenerate(_ certificate: NodeCertificate) -> [HostStep]? {
+        // A renewal replaces that of kubelet anyway. The others it renews only from a readable one.
+        guard certificate.name != Self.kubelet.name else { return [] }
+        let phase = certificate.name.hasSuffix(".conf") ? "kubeconfig" : "certs"
+        let name = certificate.name.replacing(".conf", with: "").replacing("/", with: "-")
+        let removals = (certificate.paths + [certificate.keyPath].compactMap(\.self)).map {
+            HostStep("remove \($0)", .remove(path: $0))
+        }
+        return removals + [
+            HostStep("create \(certificate.name)", kubeadm("init", "phase", phase, name, timeout: Self.stepTimeout))
+        ]
+    }
+
     /// Returns a script that stops the running containers of a component, by force if they take more than 30 seconds.
     private static func stop(_ component: String) -> String {
         """

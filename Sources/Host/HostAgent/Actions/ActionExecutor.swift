@@ -348,8 +348,15 @@ struct ActionExecutor: Sendable {
             isWorker
             ? node.join?.steps(for: node.distribution.joinMaterial, host: configuration.name, balancer: site.balancer)
                 ?? [] : []
-        let list = material + (try node.distribution.renewCertificates(node.specification))
-        try await effects.files.writeDurably(record.renewalMarker, [], mode: 0o600)
+        // The marker names the damaged certificates, since their repair starts by removing them.
+        let all = node.distribution.certificates(node.specification.role)
+        let noted = String(repairing: (try? await effects.files.read(record.renewalMarker, limit: 4096)) ?? [])
+        let found = try await certificates.damaged(among: all, of: node.distribution).map(\.name)
+        let damaged = all.filter { found.contains($0.name) || noted.split(separator: " ").contains($0.name[...]) }
+        let repairs = damaged.flatMap { node.distribution.regenerate($0) ?? [] }
+        let list = material + repairs + (try node.distribution.renewCertificates(node.specification))
+        let names = damaged.map(\.name).joined(separator: " ")
+        try await effects.files.writeDurably(record.renewalMarker, Array(names.utf8), mode: 0o600)
         try await steps.run(list)
         try await effects.files.remove(record.renewalMarker)
     }

@@ -36,6 +36,14 @@ struct CertificateReader: Sendable {
         return false
     }
 
+    /// Returns whether a certificate or its key exists, but cannot be read, as after a power cut.
+    func isDamaged(_ certificate: NodeCertificate) async throws -> Bool {
+        guard let path = certificate.paths.first, try await files.exists(path) else { return false }
+        guard await info(ofFirstIn: [path]) != nil else { return true }
+        guard let key = certificate.keyPath, try await files.exists(key) else { return false }
+        return !String(repairing: (try? await files.read(key, limit: Self.limit)) ?? []).contains("-----END ")
+    }
+
     private func info(ofFirstIn paths: [String]) async -> CertificateInfo? {
         for path in paths {
             guard let bytes = try? await files.read(path, limit: Self.limit),
