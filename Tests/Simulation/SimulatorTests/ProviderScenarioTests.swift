@@ -45,7 +45,12 @@ struct ProviderScenarioTests {
     @Test("A site that has lost the only machine that its hub knew is connected again by an administrator")
     func hubKnowsNoMachine() throws {
         let script = try Script(
-            parsing: "seed 50\nstart bare\nat 259.039s link-cut for 321.171s\nat 399.244s lost edge-masters-1")
+            parsing: """
+                seed 50
+                start bare
+                when site: EdgeCluster edge has pivot Deleted: link-cut for 600s
+                60s after edge-masters-3 bootstrap* Done: lost edge-masters-1
+                """)
         let result = Simulation(script, configuration: .cloud, keepsTrace: true).run()
         #expect(result.violations.isEmpty, "\(result.violations)")
         #expect(result.trace.contains { $0.hasSuffix("a user copies the list of machines to the hub") })
