@@ -1,3 +1,4 @@
+import APIMachinery
 public import CorbelAPI
 import Reports
 public import ResourceClient
@@ -80,7 +81,7 @@ public struct RevertRequest: Sendable {
                 $0.to = target.digest
             }
         }
-        patch = Self.patch(from: input.cluster, to: reverted.cluster)
+        patch = ["spec": MergePatch.make(from: input.cluster.spec, to: reverted.cluster.spec)]
         self.input = reverted
     }
 
@@ -142,19 +143,5 @@ public struct RevertRequest: Sendable {
         return UserFacingError(
             "\(update.name) is being aborted, but its site has not confirmed that yet",
             hint: "check it with `corbel explain \(update.name) -n \(update.namespace)`, then try again")
-    }
-
-    private static func patch(from old: EdgeCluster, to new: EdgeCluster) -> JSONValue {
-        ["spec": difference(from: old.spec, to: new.spec)]
-    }
-
-    /// Returns the merge patch (RFC 7386) that turns one tree into the other.
-    private static func difference(from old: JSONValue, to new: JSONValue) -> JSONValue {
-        guard let before = old.objectValue, let after = new.objectValue else { return new }
-        var patch = JSONObject()
-        for key in Set(before.keys + after.keys) where before[key] != after[key] {
-            patch[key] = after[key].map { difference(from: before[key] ?? .null, to: $0) } ?? .null
-        }
-        return .object(patch)
     }
 }
