@@ -1,3 +1,4 @@
+import CloudConfig
 import CorbelAPI
 import Effects
 import PKI
@@ -106,5 +107,18 @@ struct RecoverableFileTests {
         try await host.files.writeDurably(path, Array(ca.certificate.bytes.prefix(length)), mode: 0o644)
         _ = try await HubLink(host.configuration, effects: effects, logger: host.logger).register()
         #expect(trusted.withLock { $0 } == [ca.certificate.bytes, ca.certificate.bytes])
+    }
+
+    @Test("Damaged user data is read from its copy, which has nothing that a write has removed")
+    func recoversUserData() async throws {
+        let host = try TestHost(files: ["/data/user-data.json": #"{"hostname": "old"}"#])
+        let store = SiteStore(directory: "/data", files: host.files, logger: host.logger)
+        func damage() async throws { try await host.files.writeDurably("/data/user-data.json", [0], mode: 0o600) }
+        #expect(await store.userData()?.cloudConfig["hostname"] == "old")
+        try await damage()
+        #expect(await store.userData()?.cloudConfig["hostname"] == "old")
+        try await RecoverableFile("/data/user-data.json", files: host.files).write(["hostname": "new"])
+        try await damage()
+        #expect(await store.userData()?.cloudConfig["hostname"] == "new")
     }
 }
