@@ -161,7 +161,10 @@ let package = Package(
         module("Cluster/Disruption", ["CorbelAPI", "ControlLoop"], settings: optimised),
         module(
             "Cluster/EdgeClusterController",
-            ["CorbelAPI", "ControlLoop", "ClusterControllers", "FleetRollouts", "HubSync", "Revisions", "CloudConfig"],
+            [
+                "CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "FleetRollouts", "HubSync",
+                "Revisions", "CloudConfig", "Distributions",
+            ],
             settings: optimised),
         module(
             "Cluster/FleetRollouts",

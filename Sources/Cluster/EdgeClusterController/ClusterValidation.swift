@@ -4,6 +4,21 @@ public import CorbelAPI
 /// Validation of an EdgeCluster beyond its schema and `PoolValidation`. The API server rejects violations; the
 /// reconciler checks again, because an object may be older than a rule.
 public enum ClusterValidation {
+    /// Returns why a cluster must not be written like this. Validation ratchets: errors that the stored cluster has
+    /// too are left out, so that a cluster that predates a rule can still be changed and deleted.
+    ///
+    /// - Parameter old: The stored cluster; `nil` for a new one.
+    public static func problems(changing old: EdgeCluster?, to new: EdgeCluster) -> [FieldError] {
+        let accepted = old?.acceptedPools ?? []
+        func all(of cluster: EdgeCluster) -> [FieldError] {
+            let pools = new.isDeleting ? [] : poolProblems(of: cluster.pools, accepted: accepted)
+            return problems(of: cluster) + pools + NetworkValidation(cluster.network ?? NetworkSpec()).problems
+        }
+        let known = old.map(all) ?? []
+        let fixed = old.map { $0.phase == .pending ? [] : irreversibleChanges(from: $0, to: new) } ?? []
+        return fixed.isEmpty ? all(of: new).filter { !known.contains($0) } : fixed
+    }
+
     public static func problems(of cluster: EdgeCluster) -> [FieldError] {
         let (policy, fields) = (cluster.updatePolicy, UpdatePolicy.fields)
         let limits = [

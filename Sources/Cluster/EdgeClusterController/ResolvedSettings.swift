@@ -12,7 +12,7 @@ public struct ResolvedSettings: Sendable {
     private let fingerprints: Fingerprints
 
     /// - Parameters:
-    ///   - snapshot: The cluster's EdgeHosts and Secrets.
+    ///   - snapshot: The cluster's EdgeHosts and Secrets, and the revision that it runs.
     ///   - fingerprintKey: The hub's key for the cluster's project.
     public init(of cluster: EdgeCluster, in snapshot: Snapshot, fingerprintKey: [UInt8], readYAML: YAMLReader) {
         let find = { (name: String) in snapshot.get(Secret.self, namespace: cluster.namespace, name: name) }
@@ -21,6 +21,7 @@ public struct ResolvedSettings: Sendable {
         settings.site = shared
         settings.sshAuthorizedKeys = cluster.sshAuthorizedKeys.sorted()
         settings.backup = cluster.backup
+        settings.caRotation = Self.nextRotation(of: cluster, in: snapshot)
         let members = snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
         for host in members.filter(Self.reads).sorted(by: { $0.name < $1.name }) { add(host, find) }
         addUserData(UserDataDocument(of: cluster, in: snapshot, readYAML))
@@ -43,6 +44,20 @@ public struct ResolvedSettings: Sendable {
             resolved.layerSecrets[ClusterSettings.secretOwner] = entries
             return .resolved(resolved)
         }
+    }
+
+    private static func nextRotation(of cluster: EdgeCluster, in snapshot: Snapshot) -> CARotation {
+        let revision = (cluster.currentRevision ?? cluster.latestRevision).flatMap {
+            snapshot.get(ClusterRevision.self, namespace: cluster.namespace, name: $0)
+        }
+        guard let reached = revision?.settings.caRotation else {
+            return CARotation(generation: cluster.caRotation.generation, step: .complete)
+        }
+        // A cluster that is being created makes new keys anyway.
+        guard cluster.currentRevision != nil || cluster.pendingRestore != nil else {
+            return CARotation(generation: reached.generation, step: .complete)
+        }
+        return reached.advanced(toward: cluster.caRotation)
     }
 
     private mutating func add(_ host: EdgeHost, _ find: (String) -> Secret?) {

@@ -83,7 +83,8 @@ extension EdgeCluster {
     /// The worst problem in ``gatingHealth``; `nil` if there is none.
     var healthProblem: String? {
         // Some hosts are always busy, the next update supersedes a halted one, and the wrong clock may be the hub's.
-        let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted, .clockSkew]
+        // A CA that is about to expire still works, and only updates replace it.
+        let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted, .clockSkew, .caExpires]
         let health = gatingHealth
         let level = health.level
         let fallback = "its health is \(level.rawValue)"

@@ -40,7 +40,14 @@ public struct CertificateAuthority: Sendable {
     public static func selfSigned(
         commonName: String, now: Timestamp, validity: Duration = .seconds(3650 * 86_400), random: some RandomSource
     ) throws(StatusError) -> CertificateAuthority {
-        let key = PrivateKey()
+        try selfSigned(
+            commonName: commonName, key: PrivateKey(), maxPathLength: 0, now: now, validity: validity, random: random)
+    }
+
+    static func selfSigned(
+        commonName: String, key: PrivateKey, maxPathLength: Int, now: Timestamp, validity: Duration,
+        random: some RandomSource
+    ) throws(StatusError) -> CertificateAuthority {
         let subject = CertificateSubject(commonName: commonName)
         let certificate = try issuing(subject) {
             try Certificate(
@@ -48,7 +55,7 @@ public struct CertificateAuthority: Sendable {
                 notValidBefore: (now - backdating).date, notValidAfter: (now + validity).date,
                 issuer: subject.distinguishedName, subject: subject.distinguishedName,
                 extensions: Certificate.Extensions {
-                    Critical(BasicConstraints.isCertificateAuthority(maxPathLength: 0))
+                    Critical(BasicConstraints.isCertificateAuthority(maxPathLength: maxPathLength))
                     Critical(KeyUsage(keyCertSign: true, cRLSign: true))
                     SubjectKeyIdentifier(hash: key.key.publicKey)
                 },
@@ -117,14 +124,14 @@ public struct CertificateAuthority: Sendable {
         }
     }
 
-    private static func issuing<Value>(
+    static func issuing<Value>(
         _ subject: CertificateSubject, _ body: () throws -> Value
     ) throws(StatusError) -> Value {
         try StatusError.mapping("cannot issue the certificate of \(subject.commonName)", to: .internalError, body)
     }
 
     /// 19 random bytes with the top bit clear: positive, and within the 20 bytes that RFC 5280 allows.
-    private static func serialNumber(_ random: some RandomSource) -> Certificate.SerialNumber {
+    static func serialNumber(_ random: some RandomSource) -> Certificate.SerialNumber {
         var bytes = random.bytes(19)
         bytes[0] = bytes[0] & 0x7F | 0x40
         return Certificate.SerialNumber(bytes: bytes)

@@ -49,7 +49,8 @@ extension CertificateInfo {
         return usages.contains(usage) ? nil : .wrongUsage(usage)
     }
 
-    private func isSigned(by issuer: CertificateInfo) -> Bool {
+    /// Returns whether `issuer` has signed this certificate, whatever their dates and usages are.
+    public func isSigned(by issuer: CertificateInfo) -> Bool {
         issuer.certificate.subject == certificate.issuer
             && issuer.certificate.publicKey.isValidSignature(certificate.signature, for: certificate)
     }

@@ -15,6 +15,11 @@ public struct PEM: Sendable, Hashable {
     /// Creates a text from the content of a file.
     public init(bytes: [UInt8]) { text = String(repairing: bytes) }
 
+    /// The values in the text, each as a text of its own. Whatever is between them is left out.
+    public var blocks: [PEM] {
+        text.matches(of: /-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----/).map { PEM(text: $0.output + "\n") }
+    }
+
     /// The content to write to a file.
     public var bytes: [UInt8] { Array(text.utf8) }
 }

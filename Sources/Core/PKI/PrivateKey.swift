@@ -13,6 +13,8 @@ public struct PrivateKey: Sendable, CustomStringConvertible {
     /// Creates a key from the kernel's randomness.
     public init() { key = Certificate.PrivateKey(P256.Signing.PrivateKey()) }
 
+    init(_ key: Certificate.PrivateKey) { self.key = key }
+
     /// Reads a key in PKCS #8, SEC 1 or PKCS #1.
     public init(pem: PEM) throws(StatusError) {
         key = try pem.parse("the private key") { try Certificate.PrivateKey(pemDocument: $0) }
@@ -22,6 +24,11 @@ public struct PrivateKey: Sendable, CustomStringConvertible {
     /// The key in PKCS #8.
     public var pem: PEM {
         get throws(StatusError) { try PEM("the private key", try key.serializeAsPEM()) }
+    }
+
+    /// The public key as a SubjectPublicKeyInfo.
+    public var publicKey: PEM {
+        get throws(StatusError) { try PEM("the public key", try key.publicKey.serializeAsPEM()) }
     }
 
     /// The SHA-256 of the public key (its SubjectPublicKeyInfo) in hexadecimal, by which a holder is recognised.

@@ -6,6 +6,8 @@ public struct JoinMaterialSource: Sendable, Hashable {
         public var path: String
         /// Permission bits, such as `0o600`.
         public var mode: Int
+        /// Whether a healthy cluster may lack the file.
+        public var isOptional = false
     }
 
     /// What a joining host presents.

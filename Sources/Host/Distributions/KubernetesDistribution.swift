@@ -108,12 +108,25 @@ public protocol KubernetesDistribution: Sendable {
     /// Returns the steps that create a damaged certificate again, ahead of ``renewCertificates(_:)``; `nil` if the
     /// distribution cannot do that.
     func regenerate(_ certificate: NodeCertificate) -> [HostStep]?
+    /// Whether the distribution implements ``rotate(_:to:with:)``.
+    var rotatesCAs: Bool { get }
+
+    /// Gives a running node the CAs and keys of a point in a rotation, and restarts what reads them. Nothing restarts
+    /// if the node has them already.
+    func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> [HostStep]
+
     /// Stops Kubernetes and wipes its data. The host keeps its own identity.
     func reset(_ node: NodeSpecification) -> [HostStep]
 }
 
 extension KubernetesDistribution {
     public func regenerate(_: NodeCertificate) -> [HostStep]? { nil }
+
+    public var rotatesCAs: Bool { false }
+
+    public func rotate(_: NodeSpecification, to _: CARotation, with _: RotationKeys) throws -> [HostStep] {
+        throw StatusError(.invalid, "Corbel cannot rotate the CAs of \(name)")
+    }
 
     public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
     public func containerImages(defaults: [String], values: JSONValue) -> [String] { defaults }

@@ -141,6 +141,7 @@ struct AgentServices: Sendable {
             registration: registration, executor: executor, hub: hub, machine: link, logger: logger)
         return requests.all + [
             ReconcileStageController(executor: executor), AccessController(executor: executor),
+            SharedKeysController(executor: executor),
             KubernetesImageController(executor: executor) { [link] in await link.report?.running },
             SiteFinder(
                 registration: registration, effects: effects, hub: hub, directory: directory, access: access,

@@ -23,11 +23,11 @@ struct HubAdmissionTests {
         server = APIServer.inMemory(
             authorizer: UnionAuthorizer([MastersAuthorizer(), HostAuthorizer { try await reader.find($0) }]),
             plugins: [
-                ClusterAdmission(), HostNameAdmission(), PoolAdmission(), NetworkAdmission(),
+                ClusterAdmission(), HostNameAdmission(),
                 RestoredAdmission(client: reader),
                 ReportAdmission(client: reader), EndpointAdmission(client: reader), ProfileAdmission(),
                 HostDeletionAdmission(client: reader, time: clock), ProjectAdmission(client: reader),
-                OpenUpdateAdmission(client: reader), FIPSAdmission(),
+                OpenUpdateAdmission(client: reader),
             ], store: store, clock: clock, random: random)
         hub = server.client(as: HubServer.systemUser)
         _ = try await hub.create(Namespace(name: "default"), by: "test")

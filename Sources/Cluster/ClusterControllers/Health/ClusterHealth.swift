@@ -25,6 +25,7 @@ struct ClusterHealth {
             hosts.compactMap(Self.databaseSize),
             hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
+            Self.cas(hosts, now: now),
             hosts.compactMap(Self.stages), hosts.compactMap(Self.components), Self.endpoint(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [], hosts.compactMap(\.clockFinding),
         ]
@@ -181,6 +182,15 @@ struct ClusterHealth {
         }
         let reason: HealthStatus.Reason = condition.reason == .expired ? .certificateExpired : .certificateExpires
         return [Finding(level: .yellow, reason: reason, message: condition.message)]
+    }
+
+    /// No host renews a CA by itself, and a rotation needs approvals and maintenance windows.
+    private static func cas(_ hosts: [HostMachine], now: Timestamp) -> [Finding] {
+        guard let expires = SiteAddress(of: hosts)?.caExpires, expires <= now + .seconds(180 * 86_400) else {
+            return []
+        }
+        let message = "a CA of the cluster expires at \(expires.rfc3339): replace it with `corbel cluster rotate-ca`"
+        return [Finding(level: .yellow, reason: .caExpires, message: message)]
     }
 
     private static func pods(_ scope: ClusterScope) -> [Finding] {

@@ -5,6 +5,7 @@ import CorbelAPI
 ///
 ///     value       the host's ``HostSettings`` as JSON; Cluster API's contract prescribes this key
 ///     join        for a joining host, the credentials that the site's leader publishes for its role
+///     rotation    what the host's role needs of the keys of the cluster's latest ``CARotation``
 ///     value-…     the secret values that the host needs of the settings of its revisions, such as the user data
 struct BootstrapContent {
     private let config: HostConfig
@@ -32,6 +33,11 @@ struct BootstrapContent {
         if own.isEmpty, awaitsFirstCredential { return nil }
         material["tokens"] = JSONValue(own)
         return Base64.encode(material.encoded)
+    }
+
+    private var rotationKeys: String? {
+        let published: Secret? = scope.find(ObjectName.rotationSecret(scope.name))
+        return published?.encodedData[config.role.rawValue]
     }
 
     /// Whether the host would get its task, and fail, if its Secret were created without a credential.
@@ -94,6 +100,7 @@ struct BootstrapContent {
             secret.type = clusterSecretType
         }
         secret.encodedData = secretValues
+        secret.encodedData["rotation"] = rotationKeys
         secret.encodedData["value"] = Base64.encode(settings.json.encoded)
         if config.mode == .join { secret.encodedData["join"] = joinMaterial }
         return secret
@@ -112,6 +119,7 @@ struct BootstrapContent {
         stored.access?.sshAuthorizedKeys = cluster.sshAuthorizedKeys
         let join = secret.encodedData["join"]
         secret.encodedData = secretValues
+        secret.encodedData["rotation"] = rotationKeys
         secret.encodedData["value"] = Base64.encode(stored.json.encoded)
         secret.encodedData["join"] = join
         return secret

@@ -101,6 +101,8 @@ public struct RevertRequest: Sendable {
         restored.variables = Dictionary(values) { $1 }
         restored.siteProperties = target.settings.site.properties
         restored.backup = target.settings.backup
+        let reached = cluster.currentSettings?.caRotation ?? CARotation()
+        restored.caRotation = max(target.settings.caRotation, reached)
         return restored
     }
 

@@ -200,7 +200,11 @@ struct RevisionRendering {
         guard layer.type == .k8s, macros.problems.isEmpty,
             let installer = Distributions.ofPack(layer.pack ?? "")
         else { return }
-        for error in installer.problems(cluster: input.cluster) {
+        var unsupported = installer.problems(cluster: input.cluster)
+        if input.cluster.caRotation.generation > 0, !installer.rotatesCAs {
+            unsupported.append(.forbidden("spec.caRotation", "only the CAs of kubeadm can be rotated: remove this"))
+        }
+        for error in unsupported {
             ownProblems.append(
                 ProfileProblem(.invalidConfiguration, value: error.value, field: error.field, error.detail))
         }

@@ -13,8 +13,15 @@ enum SettingsDiff {
             ValueDiff().differences(from: old.backup.json, to: new.backup.json).map {
                 Change("spec.backup.\($0.path)", from: $0.from, to: $0.to, SettingsRule.backup)
             },
+            rotation(from: old.caRotation, to: new.caRotation),
         ]
         return Array(groups.joined())
+    }
+
+    private static func rotation(from old: CARotation, to new: CARotation) -> [Change] {
+        if old == new { return [] }
+        let rule = new < old ? SettingsRule.rotationUndone : SettingsRule.rule(forRotation: new.step)
+        return [Change("spec.caRotation", from: old.text, to: new.text, rule)]
     }
 
     private static func site(from old: SiteSettings, to new: SiteSettings, at path: String) -> [Change] {

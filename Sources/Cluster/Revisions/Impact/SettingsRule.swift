@@ -23,6 +23,29 @@ enum SettingsRule {
     private static let boot = ImpactRule(
         "user-data:boot", .reboot, "user data that runs during a boot: hosts are drained and reboot one by one")
 
+    static let rotationUndone = ImpactRule(
+        "ca-rotation:undo", .serviceRestart,
+        "hosts return to the previous step of a rotation: the control plane and kubelet restart host by host")
+
+    static func rule(forRotation step: CARotation.Step) -> ImpactRule {
+        switch step {
+        case .trust:
+            ImpactRule(
+                "ca-rotation:trust", .serviceRestart,
+                "hosts also accept the new CAs and keys: the control plane and kubelet restart host by host")
+        case .use:
+            ImpactRule(
+                "ca-rotation:use", .reboot,
+                "hosts use the new CAs and keys: they are drained and reboot one by one, so that every pod gets the "
+                    + "new CA bundle and a new token")
+        case .complete:
+            ImpactRule(
+                "ca-rotation:complete", .serviceRestart,
+                "hosts refuse the old CAs and keys: Secrets are encrypted again, the control plane and kubelet restart "
+                    + "host by host, and earlier kubeconfigs and service account tokens stop working")
+        }
+    }
+
     static func rule(forSiteProperty key: Substring) -> ImpactRule {
         let fields = SiteProperties.fields
         if key == fields.interfaces.key { return interfaces }

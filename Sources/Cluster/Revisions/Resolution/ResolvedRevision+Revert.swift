@@ -47,6 +47,9 @@ extension ResolvedRevision {
         ofReturningTo target: ClusterRevision, from running: ClusterRevision?, _ newestKubernetes: SemanticVersion?
     ) -> String? {
         guard let running else { return nil }
+        guard target.settings.caRotation >= running.settings.caRotation else {
+            return "hosts cannot return from \(running.settings.caRotation.text) to earlier CAs and keys"
+        }
         let newest = newestKubernetes.map { "\($0)" } ?? running.kubernetesVersion
         if let skew = VersionSkew.check(upgradeFrom: newest, to: target.kubernetesVersion).first {
             return "hosts cannot return from Kubernetes \(newest) to \(target.kubernetesVersion): \(skew.detail)"

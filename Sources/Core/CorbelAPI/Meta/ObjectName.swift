@@ -30,6 +30,9 @@ public enum ObjectName {
     /// The Secret with the data that a host needs to join, published in the site's API by the agent of the first
     /// control-plane host.
     public static func joinSecret(_ cluster: String) -> String { "\(cluster)-join" }
+
+    /// The Secret with the keys of the cluster's latest ``CARotation``. It exists only at the site.
+    public static func rotationSecret(_ cluster: String) -> String { "\(cluster).ca-rotation" }
     /// Returns the cluster of a revision: its name ends with an epoch, a number and a digest.
     public static func cluster(ofRevision name: String) -> String {
         name.split(separator: "-", omittingEmptySubsequences: false).dropLast(3).joined(separator: "-")

@@ -98,15 +98,26 @@ public struct Hardening: Sendable {
     var createEncryptionKey: HostStep {
         let placeholder = "RANDOM-KEY"
         let key: JSONValue = ["name": "corbel-1", "secret": .string(placeholder)]
-        let providers: JSONValue = [["aescbc": ["keys": [key]]], ["identity": [:]]]
+        let file = HostFile(path: encryptionPath, text: Self.encryptionConfiguration(keys: [key]), mode: 0o600)
+        return HostStep(
+            "create the key that encrypts Secrets", .writeKey(file, replacing: placeholder),
+            unless: [.fileExists(encryptionPath)])
+    }
+
+    /// Returns the content of ``encryptionFile``. The first key encrypts, and all of them decrypt.
+    static func encryptionConfiguration(keys: [JSONValue]) -> String {
+        let providers: JSONValue = [["aescbc": ["keys": .array(keys)]], ["identity": [:]]]
         let configuration: JSONValue = [
             "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
             "resources": [["resources": ["secrets"], "providers": providers]],
         ]
-        let file = HostFile(path: encryptionPath, text: configuration.prettyText + "\n", mode: 0o600)
-        return HostStep(
-            "create the key that encrypts Secrets", .writeKey(file, replacing: placeholder),
-            unless: [.fileExists(encryptionPath)])
+        return configuration.prettyText + "\n"
+    }
+
+    /// Returns the key that encrypts in the content of ``encryptionFile``, as `{name, secret}`.
+    public static func encryptionKey(in configuration: JSONValue) -> JSONValue? {
+        let provider = configuration["resources"]?.arrayValue?.first?["providers"]?.arrayValue?.first
+        return provider?["aescbc", "keys"]?.arrayValue?.first
     }
 
     /// Refuses a change of ``encryptionFlag``, since another file may lack the key of the stored Secrets.

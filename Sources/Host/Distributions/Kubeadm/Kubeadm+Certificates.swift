@@ -4,14 +4,14 @@ public import HostStateMachine
 /// Renewal of the certificates that kubeadm issues for one year, and of kubelet's own, which kubelet renews itself as
 /// long as it can reach an API server.
 extension Kubeadm {
-    private static let bootstrapKubeconfig = "/etc/kubernetes/bootstrap-kubelet.conf"
+    static let bootstrapKubeconfig = "/etc/kubernetes/bootstrap-kubelet.conf"
     /// The minimum remaining validity of kubelet's certificate. kubelet rotates it with 10 to 30 % of a year left, so
     /// less than this means that rotation has failed.
     private static let minimumKubeletValidity = Duration.seconds(30 * 86_400)
 
     /// The certificate that kubelet rotates. It comes before kubelet's kubeconfig, which refers to this file once it
     /// exists.
-    private static let kubeletFile = "/var/lib/kubelet/pki/kubelet-client-current.pem"
+    static let kubeletFile = "/var/lib/kubelet/pki/kubelet-client-current.pem"
     private static let kubelet = NodeCertificate("kubelet", kubeletFile, kubeletKubeconfig)
     /// A worker's renewed certificate must be valid for longer than this, or the agent would renew it again at once.
     private static let minimumRenewedValidity = Duration.seconds(600)
@@ -28,7 +28,11 @@ extension Kubeadm {
     }
 
     public func renewCertificates(_ node: NodeSpecification) throws -> [HostStep] {
-        guard node.role == .controlPlane else { return renewWorkerKubelet }
+        node.role == .controlPlane ? try renewCertificates(node, then: []) : renewWorkerKubelet
+    }
+
+    /// - Parameter others: The steps between the renewal and the restart of the control plane.
+    func renewCertificates(_ node: NodeSpecification, then others: [HostStep]) throws -> [HostStep] {
         // With `--config`, kubeadm does not look for its configuration in an API server that may be down.
         let renew = HostStep("renew certificates", kubeadm("certs", "renew", "all", timeout: Self.stepTimeout))
         // kubelet restarts the container of a static pod after it exits. etcd keeps running: it reads its certificates
@@ -39,7 +43,7 @@ extension Kubeadm {
                 .shell(Self.stop(component), timeout: Self.stepTimeout))
         }
         // Neither kubeadm nor kubelet syncs what it writes.
-        return try files(node) + [renew, sync] + renewKubelet + restart + [sync]
+        return try files(node) + [renew, presentCrossCertificate, sync] + renewKubelet + others + restart + [sync]
     }
 
     public func regenerate(_ certificate: NodeCertificate) -> [HostStep]? {
@@ -56,7 +60,7 @@ extension Kubeadm {
     }
 
     /// Returns a script that stops the running containers of a component, by force if they take more than 30 seconds.
-    private static func stop(_ component: String) -> String {
+    static func stop(_ component: String) -> String {
         """
         set -eu
         export CONTAINERD_NAMESPACE=k8s.io

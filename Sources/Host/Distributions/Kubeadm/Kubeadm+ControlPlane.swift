@@ -102,7 +102,8 @@ extension Kubeadm {
         return [
             HostStep("stop kubelet", .stopService(Self.kubeletService), onlyIf: [hasServer], unless: [isSet]),
             HostStep(
-                "point kubelet at \(address)", .setServer(url, inKubeconfig: path), onlyIf: [hasServer], unless: [isSet]
+                "point kubelet at \(address)", .set("server", to: url, inKubeconfig: path), onlyIf: [hasServer],
+                unless: [isSet]
             ),
             HostStep("start kubelet", .startService(Self.kubeletService)),
         ]

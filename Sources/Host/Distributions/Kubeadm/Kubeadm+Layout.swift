@@ -6,6 +6,9 @@ extension Kubeadm {
     /// The directory of the cluster's CAs, and on a control-plane host of their keys.
     static let certificateDirectory = "/etc/kubernetes/pki"
     static let clusterCA = certificateDirectory + "/ca.crt"
+    /// The first CA of `clusterCA`, which has two during a rotation. kube-controller-manager signs only with a file
+    /// that has one.
+    static let signingCA = certificateDirectory + "/corbel-signer.crt"
     /// The CA that issues the hosts' certificates.
     static let hostCA = certificateDirectory + "/corbel-hosts.crt"
     /// The bundle of `clusterCA` and `hostCA`, whose client certificates the API server accepts.
@@ -55,7 +58,10 @@ extension Kubeadm {
         return JoinMaterialSource(
             credential: .kubeconfig(command: command, path: Self.discoveryKubeconfig),
             directory: Self.certificateDirectory,
-            controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0.0, mode: $0.1) })
+            controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0.0, mode: $0.1) } + [
+                JoinMaterialSource.File(path: RotationKeys.file, mode: 0o600, isOptional: true),
+                JoinMaterialSource.File(path: RotationKeys.crossCertificate, mode: 0o644, isOptional: true),
+            ])
     }
 
     public func controlPlanePods(on node: String) -> [String] {

@@ -115,21 +115,23 @@ extension Kubeadm {
 
     /// Does the same as `clientCAs` before kubeadm has created the cluster's own CA.
     private func firstClientCAs(_ node: NodeSpecification) -> [HostStep] {
-        let steps = clientCAs(node)
-        if steps.isEmpty { return [] }
         let createCA = HostStep(
             "create the cluster's CA", kubeadm("init", "phase", "certs", "ca", timeout: Self.stepTimeout),
             unless: [.fileExists(Self.clusterCA)])
-        return [createCA] + steps
+        return [createCA] + clientCAs(node)
     }
 
-    /// Writes the CA bundle with which the API server accepts both the hosts' certificates and the cluster's own.
+    /// Writes what follows from the cluster's CAs: the one that signs, and the bundle with which the API server accepts
+    /// both the hosts' certificates and the cluster's own.
     private func clientCAs(_ node: NodeSpecification) -> [HostStep] {
-        guard node.role == .controlPlane, !node.hostCA.isEmpty else { return [] }
+        guard node.role == .controlPlane else { return [] }
+        let signer = HostStep(
+            "write \(Self.signingCA)", .copyFirstCertificate(of: Self.clusterCA, to: Self.signingCA),
+            onlyIf: [.fileExists(Self.clusterCA)])
+        if node.hostCA.isEmpty { return [signer] }
         return [
-            HostStep(
-                "write \(Self.hostCA)",
-                .writeFile(HostFile(path: Self.hostCA, text: node.hostCA))),
+            signer,
+            HostStep("write \(Self.hostCA)", .writeFile(HostFile(path: Self.hostCA, text: node.hostCA))),
             HostStep(
                 "write \(Self.clientCABundle)",
                 .concatenate([Self.clusterCA, Self.hostCA], into: Self.clientCABundle),
@@ -149,6 +151,6 @@ extension Kubeadm {
             .waitFor(.datastoreMemberVotes(node.nodeName), timeout: Self.stepTimeout))
         let registered = HostStep(
             "wait for the node to register", .waitFor(.nodeRegistered(node.nodeName), timeout: Self.stepTimeout))
-        return (node.role == .controlPlane ? [member] : []) + [registered]
+        return (node.role == .controlPlane ? [presentCrossCertificate, member] : []) + [registered]
     }
 }

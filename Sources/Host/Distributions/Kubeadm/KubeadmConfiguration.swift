@@ -29,7 +29,15 @@ struct KubeadmConfiguration {
             "networking": ["podSubnet": .string(node.podCIDR), "serviceSubnet": .string(node.serviceCIDR)],
         ]
         over["apiServer"] = ["certSANs": JSONValue(certificateNames), "extraArgs": .array(apiServerArguments)]
+        over["controllerManager"] = ["extraArgs": .array(controllerManagerArguments)]
         return values.clusterConfiguration.overlaid(with: over)
+    }
+
+    private var controllerManagerArguments: [JSONValue] {
+        let given = values.clusterConfiguration["controllerManager", "extraArgs"]?.arrayValue ?? []
+        // The flags for single signers exclude this one.
+        let setsSigner = given.contains { $0["name"]?.stringValue?.contains(/^cluster-signing-.*-file$/) == true }
+        return given + (setsSigner ? [] : [["name": "cluster-signing-cert-file", "value": .string(Kubeadm.signingCA)]])
     }
 
     /// By default, kubeadm makes the API server trust only the cluster's own CA for client certificates.

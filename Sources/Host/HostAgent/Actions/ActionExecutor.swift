@@ -176,8 +176,30 @@ struct ActionExecutor: Sendable {
         if occasion == .repair { return try await repair(node) }
         let restarts = occasion != .task(restartsNode: false)
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
+        // A start during a task has the settings from before that task.
+        let rotation = occasion == .start ? [] : try await rotationSteps(of: node)
+        // A rollback has to repair the keys before anything waits for the API server.
+        try await rotate(node, by: rotation)
         try await change(node.specification.role, by: list, with: steps)
         try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+    }
+
+    private func rotationSteps(of node: NodeSettings) async throws -> [HostStep] {
+        let path = "\(node.distribution.joinMaterial.directory)/\(RotationKeys.file)"
+        let stored = (try? JSONValue(parsing: await effects.files.read(path, limit: 256 << 10)))
+        let point = node.caRotation
+        let keys = RotationKeys.select(
+            for: point, published: node.rotationKeys, stored: stored.flatMap(RotationKeys.init(json:)))
+        if let keys { return try node.distribution.rotate(node.specification, to: point, with: keys) }
+        guard point.step != .complete else { return [] }
+        throw HostFailure(.unavailable, "the site's leader has not published the keys of \(point.text) yet")
+    }
+
+    private func rotate(_ node: NodeSettings, by list: [HostStep]) async throws {
+        guard try await steps.isDue(anyOf: list) else { return }
+        // Requests on the leader's open connection hang while its datastore member restarts.
+        try await handover?.handOver(stayingOutFor: .zero) {}
+        try await change(node.specification.role, by: list, with: steps)
     }
 
     private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
@@ -262,9 +284,13 @@ struct ActionExecutor: Sendable {
             if let restore {
                 let prepared = try PreparedRestore(id: restore, configuration: configuration, effects: effects)
                 try await steps.run(prepared.install(node))
-                break
+            } else if node.isFirst {
+                try await steps.run(list)
+            } else {
+                try await joining { try await steps.run(list) }
             }
-            if node.isFirst { try await steps.run(list) } else { try await joining { try await steps.run(list) } }
+            // The host has the keys of the leader or of a snapshot, which may be a step ahead of its revision.
+            try await rotate(node, by: rotationSteps(of: node))
         case .upgradeKubernetes(let from, let to, let fromNewSlot):
             try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)
         case .undoUpgrade(let from, let to):

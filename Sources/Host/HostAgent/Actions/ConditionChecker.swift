@@ -60,6 +60,8 @@ struct ConditionChecker: Sendable {
         case .certificateIsValid(let paths, let time):
             await CertificateReader(files: effects.files).expiry(ofFirstIn: paths)
                 .map { $0 > effects.time.now + time } ?? false
+        case .certificateIsIssued(let paths, let ca):
+            await CertificateReader(files: effects.files).isIssued(firstIn: paths, by: ca)
         case .shell(let script):
             try await effects.commands.run(Command("sh", ["-c", script])).isSuccess
         }

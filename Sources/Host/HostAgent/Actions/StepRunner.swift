@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 import Logging
+import PKI
 
 /// Runs the steps of a distribution, one after the other.
 struct StepRunner: Sendable {
@@ -27,6 +28,12 @@ struct StepRunner: Sendable {
                 throw HostFailure(isClusterAtFault ? .unavailable : failure.kind, "\(step.name): \(failure.message)")
             }
         }
+    }
+
+    /// Returns whether one of the steps would run now.
+    func isDue(anyOf steps: some Sequence<HostStep>) async throws -> Bool {
+        for step in steps where try await isDue(step) { return true }
+        return false
     }
 
     private func isDue(_ step: HostStep) async throws -> Bool {
@@ -62,7 +69,12 @@ struct StepRunner: Sendable {
                 var content: [UInt8] = []
                 for path in paths { content += try await effects.files.read(path, limit: 1 << 20) }
                 try await effects.files.writeDurably(target, content, mode: 0o644)
-            case .setServer(let url, let path): try await setServer(url, inKubeconfig: path)
+            case .copyFirstCertificate(let path, let target):
+                let bundle = PEM(bytes: try await effects.files.read(path, limit: 1 << 20))
+                try await effects.files.writeDurably(target, bundle.blocks.first?.bytes ?? [], mode: 0o644)
+            case .set(let field, let value, let path): try await set(field, to: value, inKubeconfig: path)
+            case .rewriteSecrets(let generation):
+                try await conditions.site.administrator()?.rewriteSecrets(generation: generation)
             case .makeDirectory(let path, let mode): try await effects.files.makeDirectory(path, mode: UInt16(mode))
             case .remove(let path): try await effects.files.remove(path)
             case .run(let words, let timeout): try await command(words, timeout)
@@ -84,11 +96,11 @@ struct StepRunner: Sendable {
         }
     }
 
-    private func setServer(_ url: String, inKubeconfig path: String) async throws {
+    private func set(_ field: String, to value: String, inKubeconfig path: String) async throws {
         let text = String(repairing: try await effects.files.read(path, limit: 1 << 20))
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line -> String in
             let indentation = line.prefix { $0 == " " }
-            return line.hasPrefix("\(indentation)server: ") ? "\(indentation)server: \(url)" : String(line)
+            return line.hasPrefix("\(indentation)\(field): ") ? "\(indentation)\(field): \(value)" : String(line)
         }
         try await effects.files.writeDurably(path, Array(lines.joined(separator: "\n").utf8), mode: 0o600)
     }

@@ -62,7 +62,9 @@ struct ContentServers: Sendable {
 
     /// Returns when the certificate has been renewed, or removed by a reset.
     private func untilReplaced(_ current: HTTPServer.Configuration) async throws {
-        while try await peerConfiguration()?.certificate == current.certificate {
+        while let next = try await peerConfiguration(), next.certificate == current.certificate,
+            next.clientCAs == current.clientCAs
+        {
             try await effects.time.sleep(for: .seconds(10))
         }
     }

@@ -9,7 +9,6 @@ import PKI
 struct CertificateReader: Sendable {
     private static let limit = 256 << 10
     private static let begin = "-----BEGIN CERTIFICATE-----"
-    private static let end = "-----END CERTIFICATE-----"
 
     let files: any FileStore
 
@@ -27,6 +26,12 @@ struct CertificateReader: Sendable {
 
     /// Returns the expiry of the certificate in the first of these files that contains one.
     func expiry(ofFirstIn paths: [String]) async -> Timestamp? { await info(ofFirstIn: paths)?.validity.notAfter }
+
+    /// Returns whether the first CA in the file `ca` has issued the certificate in the first of these files.
+    func isIssued(firstIn paths: [String], by ca: String) async -> Bool {
+        guard let issuer = await info(ofFirstIn: [ca]) else { return false }
+        return await info(ofFirstIn: paths)?.isSigned(by: issuer) ?? false
+    }
 
     /// Returns whether any of the certificates becomes valid only after a time.
     func startsAny(of certificates: [NodeCertificate], after time: Timestamp) async -> Bool {
@@ -59,9 +64,7 @@ struct CertificateReader: Sendable {
     /// embedded in a kubeconfig. A kubeconfig may be JSON or YAML: in both, the name of the field precedes the base64
     /// text.
     static func certificate(in text: String) -> PEM? {
-        if let start = text.firstRange(of: begin), let end = text[start.upperBound...].firstRange(of: end) {
-            return PEM(text: text[start.lowerBound..<end.upperBound] + "\n")
-        }
+        if let first = PEM(text: text).blocks.first(where: { $0.text.hasPrefix(begin) }) { return first }
         guard let field = text.firstRange(of: "client-certificate-data") else { return nil }
         let isNoise: (Character) -> Bool = { $0 == "\"" || $0 == ":" || $0.isWhitespace }
         let value = text[field.upperBound...].drop(while: isNoise).prefix {

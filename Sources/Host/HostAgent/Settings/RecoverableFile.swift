@@ -52,6 +52,15 @@ public struct RecoverableFile: Sendable {
         }
     }
 
+    /// Puts the copy in the place of a file that is missing or not valid. Use this only for a file that no user edits.
+    func repair(mode: UInt16, logger: Logger, check: @Sendable ([UInt8]) throws -> Void) async throws {
+        guard try await exists() else { return }
+        let good = try await read(limit: 1 << 20, logger: logger, check: check)
+        if good != (try? await files.read(path, limit: 1 << 20)) {
+            try await files.writeDurably(path, good, mode: mode)
+        }
+    }
+
     /// Returns a JSON file, or its copy if it is damaged; `nil` if the file does not exist.
     func document(logger: Logger) async throws -> JSONValue? {
         guard try await files.exists(path) else { return nil }

@@ -17,6 +17,9 @@ struct NodeSettings: Sendable {
     var stages: StageDocuments
     /// The material for joining the cluster; `nil` for the first host and in a local copy.
     var join: JoinMaterial?
+    var caRotation = CARotation()
+    /// The keys that the site has published for its latest rotation; `nil` in a local copy.
+    var rotationKeys: RotationKeys?
     /// Whether the kernel must be in FIPS mode.
     var requiresFIPS = false
     /// `nil` if the host lacks the settings of its revision, and uses those of another.
@@ -56,7 +59,8 @@ struct SettingsReader: Sendable {
         if history.last == nil { try requireOverlay(of: settings) }
         // Parse the settings first: unusable ones must not replace a copy.
         var node = try nodeSettings(settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
-        node.join = try fresh?.join.map { try JoinMaterial(json: $0) }
+        node.join = try fresh?.secret.document("join").map { try JoinMaterial(json: $0) }
+        node.rotationKeys = fresh?.secret.document("rotation").flatMap(RotationKeys.init(json:))
         guard own != nil else { return node }
         node.site = SiteTrial.Revision(
             name: state.revision, shared: settings.site, own: settings.ownSite,
@@ -166,16 +170,14 @@ struct SettingsReader: Sendable {
 
     /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used. The
     /// material for joining contains keys, so it is never saved.
-    private func fetch(_ state: HostState) async throws -> (settings: HostSettings, join: JSONValue?)? {
+    private func fetch(_ state: HostState) async throws -> (settings: HostSettings, secret: Secret)? {
         guard let owner = await owner() else { return nil }
         do {
             let key = ClusterRevision.key(namespace: owner.namespace, name: state.revision)
             let revision = ClusterRevision(try await owner.client.get(key))
             try owner.revisionKey?.check(revision, as: key)
             let (base, secret) = try await bootstrap(of: revision.clusterName, from: owner.client, in: owner.namespace)
-            return base.updated(to: revision, of: configuration.name, secret: secret).map {
-                ($0, secret.document("join"))
-            }
+            return base.updated(to: revision, of: configuration.name, secret: secret).map { ($0, secret) }
         } catch let error as StatusError where error.isTransient || error.reason == .notFound {
             return nil
         }
@@ -223,6 +225,7 @@ struct SettingsReader: Sendable {
         let keys = settings.sshAuthorizedKeys.flatMap(SSHKey.lines).filter { allowed?.contains($0) ?? true }
         return NodeSettings(
             distribution: distribution, specification: specification, isFirst: settings.mode == .initialize,
-            administratorKeys: keys, stages: Self.stages(in: settings), requiresFIPS: settings.isFIPS)
+            administratorKeys: keys, stages: Self.stages(in: settings), caRotation: settings.caRotation,
+            requiresFIPS: settings.isFIPS)
     }
 }

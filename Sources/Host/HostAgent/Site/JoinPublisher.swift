@@ -98,7 +98,12 @@ struct JoinPublisher: Component {
         var new = JoinMaterial.Tokens(byHost: [:], issuer: address, issuedAt: now)
         switch credential {
         case .kubeconfig(let command, _):
-            new.byHost = (old?.byHost ?? [:]).filter { hosts.contains($0.key) && isFresh(certificate: $0.value) }
+            let bundle = PEM(
+                bytes: try await effects.files.read(effects.files.nodeLayout().clusterCA, limit: 256 << 10))
+            let ca = bundle.blocks.first?.bytes
+            new.byHost = (old?.byHost ?? [:]).filter {
+                hosts.contains($0.key) && isFresh(certificate: $0.value, of: ca)
+            }
             for host in hosts.sorted() where new.byHost[host] == nil {
                 let words = command + ["--client-name=\(NodeAccess.userPrefix)\(host)"]
                 new.byHost[host] = JoinMaterial.Certificate(try await issuer.issueBootstrapper(with: words)).text
@@ -120,10 +125,10 @@ struct JoinPublisher: Component {
         return new
     }
 
-    private func isFresh(certificate text: String) -> Bool {
-        let info = JoinMaterial.Certificate(text: text).flatMap {
-            try? CertificateInfo(pem: PEM(bytes: $0.certificate))
-        }
+    /// - Parameter ca: The CA that signs now. A rotation ends what an earlier one has issued.
+    private func isFresh(certificate text: String, of ca: [UInt8]?) -> Bool {
+        guard let issued = JoinMaterial.Certificate(text: text), issued.caBundle == ca else { return false }
+        let info = try? CertificateInfo(pem: PEM(bytes: issued.certificate))
         return info?.validity.isDueForRenewal(at: effects.time.now) == false
     }
 

@@ -12,6 +12,8 @@ actor SiteDirectory {
     private let files: any FileStore
     private var known: SiteAddress?
     private var isLoaded = false
+    /// When the first of the cluster's CAs expires. They change only together with the bundle.
+    private var caExpiry: (bundle: [UInt8], time: Timestamp?)?
     private var readiness = APIServerReadiness()
     /// Whether the agent is doing something that may restart this host's API server or datastore member.
     private var mayRestartOwnServer = false
@@ -82,7 +84,17 @@ actor SiteDirectory {
     /// Returns the value of `HostMachine.status.apiServer`; `nil` on a host without an API server.
     func ownAPIServer() async throws -> APIServerAddress? {
         guard await hasAPIServer(), let caBundle = try await caBundle() else { return nil }
-        return APIServerAddress(endpoint: "\(ownServer)", caBundle: String(repairing: caBundle))
+        var address = APIServerAddress(endpoint: "\(ownServer)", caBundle: String(repairing: caBundle))
+        if caExpiry?.bundle != caBundle {
+            let source = try await files.installedDistribution().joinMaterial
+            let cas = source.controlPlaneFiles.map { "\(source.directory)/\($0.path)" }.filter {
+                $0.hasSuffix("ca.crt")
+            }
+            let first = await CertificateReader(files: files).first(of: cas.map { NodeCertificate($0, $0) })
+            caExpiry = (caBundle, first?.expires)
+        }
+        address.caExpires = caExpiry?.time
+        return address
     }
 
     private func address() async throws -> SiteAddress? {

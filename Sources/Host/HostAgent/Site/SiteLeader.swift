@@ -82,6 +82,7 @@ struct SiteLeader: Sendable {
         let components: [any Component] = [
             publisher, policy, endpoint, LinkController(link: link, hub: hub, time: effects.time),
             SiteRolesController(site: site),
+            RotationPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger),
             AccessIssuerController(
                 namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),
             NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),

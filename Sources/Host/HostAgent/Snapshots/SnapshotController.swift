@@ -148,7 +148,9 @@ struct SnapshotController: Component {
         let source = try await effects.files.installedDistribution().joinMaterial
         var credentials: [String: [UInt8]] = [:]
         for file in source.controlPlaneFiles {
-            credentials[file.path] = try await effects.files.read("\(source.directory)/\(file.path)", limit: 1 << 20)
+            let path = "\(source.directory)/\(file.path)"
+            if file.isOptional, try await !effects.files.exists(path) { continue }
+            credentials[file.path] = try await effects.files.read(path, limit: 1 << 20)
         }
         snapshot.siteID = cluster.uid
         var described = SavedCluster(objects: [Unstructured(cluster)])

@@ -27,6 +27,8 @@ public enum HostCondition: Sendable, Hashable {
     case hasVersion(program: String, version: String)
     /// The first of these certificate files that exists is valid for longer than this, by the host's clock.
     case certificateIsValid([String], longerThan: Duration)
+    /// The first CA in the file `by` has issued the first of these certificate files that exists.
+    case certificateIsIssued([String], by: String)
     /// `sh -c` exits with status 0.
     case shell(String)
 }

@@ -9,8 +9,13 @@ public struct HostStep: Sendable, Hashable {
         case writeKey(HostFile, replacing: String)
         /// Concatenates the files into one that is world-readable.
         case concatenate([String], into: String)
-        /// Replaces the URL of the server in a kubeconfig that is written in YAML, atomically.
-        case setServer(String, inKubeconfig: String)
+        /// Copies the first certificate of a bundle into a file that is world-readable.
+        case copyFirstCertificate(of: String, to: String)
+        /// Replaces the value of a field, such as `server`, in a kubeconfig that is written in YAML, atomically.
+        case set(String, to: String, inKubeconfig: String)
+        /// Writes every Secret of the cluster again, so that the current key encrypts it. A service account's token
+        /// that is stored in a Secret is issued again, once for each generation of a `CARotation`.
+        case rewriteSecrets(generation: Int)
         case makeDirectory(path: String, mode: Int)
         /// Removes the path recursively. Does nothing if it does not exist.
         case remove(path: String)

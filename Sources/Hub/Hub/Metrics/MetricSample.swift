@@ -74,6 +74,9 @@ extension MetricSample {
         if let expiry = cluster.certificates?.expires {
             samples.append(MetricSample(.certificates, [namespace, name, "kubernetes"], expiry))
         }
+        if let expiry = cluster.site?.caExpires {
+            samples.append(MetricSample(.certificates, [namespace, name, "kubernetes-ca"], expiry))
+        }
         return samples
     }
 

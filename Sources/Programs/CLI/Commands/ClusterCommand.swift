@@ -11,8 +11,8 @@ import Snapshots
 /// `corbel cluster`.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Restore a cluster from a snapshot, or move it to another hub.",
-        subcommands: [RestoreCluster.self, Move.self, Definition.self])
+        commandName: "cluster", abstract: "Restore a cluster, move it to another hub, or replace its CAs.",
+        subcommands: [RestoreCluster.self, Move.self, RotateCA.self, Definition.self])
 
     /// `corbel cluster restore`.
     struct RestoreCluster: TerminalCommand {

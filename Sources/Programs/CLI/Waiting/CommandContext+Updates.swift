@@ -57,7 +57,7 @@ extension CommandContext {
         terminal.writeResult(options.output.render(json, text: report.text))
     }
 
-    private static func failure(_ outcome: RolloutOutcome, _ update: ClusterUpdate) -> UserFacingError {
+    static func failure(_ outcome: RolloutOutcome, _ update: ClusterUpdate) -> UserFacingError {
         switch outcome {
         case .halted(let message):
             UserFacingError(

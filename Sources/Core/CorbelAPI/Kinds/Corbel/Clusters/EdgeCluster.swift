@@ -55,6 +55,10 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let renewCertificatesAfter = Field<Timestamp?>(
             "spec.certificates.renewAfter",
             "Requests a renewal: from this time on, every host renews its certificates once.")
+        public let caRotation = Field<CARotation>(
+            "spec.caRotation",
+            "Replaces the cluster's CAs and keys, in three updates. Set by `corbel cluster rotate-ca`.", .omitEmpty,
+            .rolledOut)
         public let sshAuthorizedKeys = Field<[String]>(
             "spec.sshAuthorizedKeys",
             "The public SSH keys that can log in to the hosts as root. A key that is removed loses its access at once.",

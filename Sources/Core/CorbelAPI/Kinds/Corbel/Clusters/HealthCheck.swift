@@ -35,8 +35,7 @@ extension HealthStatus.Reason {
         case .resourceThreshold: .resourceUsage
         case .clockSkew, .clockUnverified: .clockSkew
         case .kubernetesDown, .restored, .stageFailed, .componentFailing, .dnsUpdateFailed, .certificateExpires,
-            .certificateExpired,
-            .updateHalted, .more:
+            .certificateExpired, .caExpires, .updateHalted, .more:
             nil
         }
     }

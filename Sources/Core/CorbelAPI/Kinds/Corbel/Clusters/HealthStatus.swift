@@ -92,6 +92,7 @@ public struct HealthStatus: NestedObject {
         /// No restore drill has passed in time.
         case restoreDrillOverdue = "RestoreDrillOverdue"
         /// A Kubernetes certificate expires soon, and is not being renewed.
+        case caExpires = "CAExpires"
         case certificateExpires = "CertificateExpires"
         /// A Kubernetes certificate has expired.
         case certificateExpired = "CertificateExpired"

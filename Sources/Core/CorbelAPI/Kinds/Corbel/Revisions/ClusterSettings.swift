@@ -11,6 +11,8 @@ public struct ClusterSettings: NestedObject {
             "sshAuthorizedKeys", "The public SSH keys that can log in as root.", .omitEmpty)
         public let userData = Field<UserData?>("userData", "The user data of `spec.userDataFrom`.")
         public let backup = Field<BackupPolicy>("backup", "`spec.backup` of the EdgeCluster.", .omitEmpty)
+        public let caRotation = Field<CARotation>(
+            "caRotation", "How far the revision takes the cluster toward `spec.caRotation`.", .omitEmpty)
     }
 
     public static let fields = Fields()

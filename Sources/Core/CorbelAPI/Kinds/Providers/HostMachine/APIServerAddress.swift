@@ -3,6 +3,7 @@ public struct APIServerAddress: JSONView, FieldValue {
     public final class Fields: Sendable {
         public let endpoint = Field<String>("endpoint", "The `host:port` of the API server.", .serverEndpoint)
         public let caBundle = Field<String>("caBundle", "The CA bundle that verifies the API server, in PEM.")
+        public let caExpires = Field<Timestamp?>("caExpires", "When the first of the cluster's CAs expires.")
     }
 
     public static let fields = Fields()

@@ -25,6 +25,7 @@ public struct HostSettings: NestedObject {
         public let ownSite = Field<SiteProperties?>(
             "ownSite", "The host's own site properties, with credentials; unset for those that it joined with.")
 
+        public let caRotation = Field<CARotation>("caRotation", "Which CAs and keys the host uses.", .omitEmpty)
         public let access = Field<Access?>("access", "What limits the access that the revision gives.")
         public let repair = Field<String?>("repair", "The revision, if a repair has brought it.")
     }
@@ -71,6 +72,7 @@ public struct HostSettings: NestedObject {
         settings.sshAuthorizedKeys = given.sshAuthorizedKeys
         settings.site = given.site.completed(withCredentialsFrom: secret) ?? SiteProperties()
         settings.ownSite = given.host(host)?.site.completed(withCredentialsFrom: secret)
+        settings.caRotation = given.caRotation
         return settings
     }
 }
