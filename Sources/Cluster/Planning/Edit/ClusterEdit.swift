@@ -7,7 +7,7 @@ public import ResourceClient
 ///
 /// ``PlanDraft`` shows its consequences, and ``apply(with:)`` makes it.
 public struct ClusterEdit: Sendable {
-    private static let fieldManager = "corbel-edit"
+    static let fieldManager = "corbel-edit"
 
     /// The cluster as it was read; `nil` if it is new.
     public let original: EdgeCluster?

@@ -55,6 +55,55 @@ public struct PlanDraft: Sendable {
         for cluster in snapshot.clusters { try await plan(cluster, now: now) }
     }
 
+    /// Plans a write that the API server is about to store: that of a cluster, or that of a profile for these clusters.
+    public init(
+        writing object: Unstructured, over old: Unstructured?, clusters: [String], client: any ResourceClient,
+        planning: any PlanningService, images: ImageCatalog, now: Timestamp
+    ) async throws {
+        self.images = images
+        manifests = []
+        let isCluster = object.hasKind(EdgeCluster.groupKind)
+        let applied = AppliedObject(
+            action: old == nil ? .created : .configured, object: object, before: old,
+            resource: (isCluster ? EdgeCluster.definition : ClusterProfile.definition).groupResource)
+        snapshot =
+            if isCluster {
+                try await PlanSnapshot(
+                    client, planning: planning, cluster: EdgeCluster(object), original: old.map { EdgeCluster($0) },
+                    applied: [applied])
+            } else {
+                try await PlanSnapshot(client, planning: planning, clusters: clusters, with: ClusterProfile(object))
+            }
+        report = PlanReport(objects: [applied], clusters: [])
+        try await planAffectedClusters(now: now)
+    }
+
+    /// Returns the verdict on `manifests` as a whole, before any of them is applied.
+    ///
+    /// It is empty if no plan can be made: the user may apply objects without being allowed to plan, and the apply
+    /// itself reports an invalid object.
+    public static func verdict(
+        on manifests: [Manifest], applier: ObjectApplier, planning: any PlanningService, images: ImageCatalog,
+        now: Timestamp
+    ) async throws -> Verdict {
+        let kinds = [EdgeCluster.groupKind, ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
+        guard manifests.contains(where: { kinds.contains($0.object.groupKind) }) else { return Verdict() }
+        do {
+            let draft = try await PlanDraft(
+                manifests: manifests, cluster: nil, applier: applier, planning: planning, images: images, now: now)
+            return Verdict(of: draft.report)
+        } catch is UserFacingError {
+            return Verdict()
+        } catch let error as StatusError where !error.isTransient {
+            return Verdict()
+        }
+    }
+
+    /// Whether a dry run of this field manager is a part of a plan, which judges all of its objects together.
+    public static func plansDryRuns(of manager: String) -> Bool {
+        manager == ObjectApplier.fieldManager || manager == ClusterEdit.fieldManager
+    }
+
     private mutating func plan(_ cluster: EdgeCluster, now: Timestamp) async throws {
         let input = try await snapshot.input(for: cluster)
         report.failed += input.secretFailures
@@ -72,7 +121,7 @@ public struct PlanDraft: Sendable {
     /// Plans the clusters in the manifests, and the other clusters that would get a new revision.
     private mutating func planAffectedClusters(now: Timestamp) async throws {
         let objects = report.objects.map(\.object)
-        let requested = Set(manifests.isEmpty ? snapshot.clusters.map(\.key) : objects.map(\.key))
+        let requested = Set(objects.isEmpty ? snapshot.clusters.map(\.key) : objects.map(\.key))
         let namespaces = ChangedClusters.namespaces(ofInputsAmong: objects)
         let candidates = snapshot.clusters.filter { requested.contains($0.key) || namespaces.contains($0.namespace) }
         let updates = try await snapshot.updates(of: candidates)

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Planning
 import Reports
 import Revisions
 
@@ -29,23 +30,11 @@ extension UpdateReview {
         let hosts = try await context.find(EdgeHost.self, in: namespace, names: names)
         site = SiteConnectivity(cluster, hosts: hosts)
         if update.awaitsApproval, !hosts.isEmpty {
-            preflight = try await Self.preflight(of: update, cluster, hosts, context)
+            var checks = UpdatePreflight(client: context.client, images: context.images)
+            preflight = try await checks.check(update, now: context.now)
         }
         if update.toRevision == cluster.latestRevision, !update.mayBeUnderWay, !cluster.isDeleting {
             mayRevert = await context.may("patch", EdgeCluster.self, in: namespace, name: cluster.name)
         }
-    }
-
-    private static func preflight(
-        of update: ClusterUpdate, _ cluster: EdgeCluster, _ hosts: [EdgeHost], _ context: PageContext
-    ) async throws -> Preflight? {
-        let listed = try await context.updates(of: cluster)
-        let updates = listed.isEmpty ? [update] : listed
-        // The revisions of earlier updates matter only if a host has rolled back.
-        let hasRolledBack = updates.contains { $0.hostStatuses.contains { $0.phase == .reverted } }
-        let names = Set((hasRolledBack ? updates : [update]).flatMap { [$0.fromRevision, $0.toRevision] }).sorted()
-        let revisions = try await context.find(ClusterRevision.self, in: update.namespace, names: names)
-        return Preflight(
-            of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions, now: context.now)
     }
 }

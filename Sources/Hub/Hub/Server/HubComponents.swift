@@ -11,6 +11,7 @@ import Packs
 import Registry
 import ResourceClient
 import ResourceStore
+import Synchronization
 import YAML
 
 /// The parts of a hub that its request handlers and its background work share.
@@ -58,7 +59,9 @@ struct HubComponents: Sendable {
             random: environment.random)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
-        server = environment.apiServer(for: store, access, plugins)
+        // Last, since it takes longest.
+        let plans = PlanAdmission(registry: registry, time: time)
+        server = environment.apiServer(for: store, access, plugins + [plans])
         client = server.client(as: HubServer.systemUser)
         try await BootstrapObjects(client: client).create()
         try await access.bootstrap(client)
@@ -72,11 +75,12 @@ struct HubComponents: Sendable {
         importer = RegistryImporter(
             store: userRegistry, workers: environment.workers, policy: environment.configuration.destinations,
             time: time)
-        // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
+        // Unlike the other keys, that of the host CA lasts as long as the hub. Its backups and its peers have it too.
         resolver = HubResolver(
             client: client, registry: registry, importer: importer, helm: Helm.installed, workers: environment.workers,
-            secret: try keys.ca.privateKey.bytes, dryRuns: SiteDryRuns(messenger), providers: environment.providers,
+            secret: try keys.hostCA.privateKey.bytes, dryRuns: SiteDryRuns(messenger), providers: environment.providers,
             time: time)
+        if environment.configuration.runsControllers { plans.resolver.withLock { [resolver] in $0 = resolver } }
     }
 
     var identity: HubIdentity {

@@ -13,7 +13,7 @@ public protocol AdmissionPlugin: Sendable {
     func admit(_ request: AdmissionRequest) async throws -> Unstructured
 
     /// Returns human-readable warnings about an object that is admitted nevertheless.
-    func warnings(_ request: AdmissionRequest) -> [String]
+    func warnings(_ request: AdmissionRequest) async -> [String]
 
     /// Checks whether an object may be deleted, by a client or by the garbage collector.
     ///
@@ -39,4 +39,6 @@ public struct AdmissionRequest: Sendable {
     public var definition: ResourceDefinition
     /// Whether nothing will be stored. A plugin must then have no side effects.
     public var isDryRun = false
+    /// The field manager, which the client chooses freely.
+    public var manager = ""
 }

@@ -221,14 +221,15 @@ final class ResourceService: Sendable {
         let old = old.map { definition.applyDefaults(to: $0) }
         var request = AdmissionRequest(
             object: definition.applyDefaults(to: object), old: old, subresource: context.subresource,
-            user: context.user, now: clock.now, definition: definition, isDryRun: context.isDryRun)
+            user: context.user, now: clock.now, definition: definition, isDryRun: context.isDryRun,
+            manager: context.manager)
         // Plugins compute with the values. Only those of Kubernetes' own kinds first have to make an object valid.
         let validated = definition.isBuiltIn ? nil : request.object
         if let validated { try definition.requireValid(validated, old: old) }
         var warnings: [String] = []
         for plugin in plugins where plugin.kinds?.contains(definition.groupKind) ?? true {
             request.object = try await plugin.admit(request)
-            warnings += plugin.warnings(request)
+            warnings += await plugin.warnings(request)
         }
         if request.object != validated { try definition.requireValid(request.object, old: old) }
         return (request.object, warnings)

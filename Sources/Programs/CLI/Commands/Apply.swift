@@ -52,7 +52,12 @@ struct Apply: TerminalCommand {
         let saved = try await context.savedPlan(plan)
         let manifests = if let saved { saved.manifests } else { try await context.manifests(files) }
         return try await context.connected(options) { connection in
-            let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun)
+            // The API server repeats the warnings of the plan, for each object.
+            let shown = Observed<Set<String>>([])
+            let warn: @Sendable (String) -> Void = { text in
+                if shown.change({ $0.insert(text).inserted }) { context.terminal.writeProgress("warning: \(text)\n") }
+            }
+            let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun, onWarning: warn)
             let client = applier.client
             let prepared = try applier.prepare(manifests)
             let waits = !isDryRun && !waiting.doesNotWait
@@ -64,11 +69,12 @@ struct Apply: TerminalCommand {
                     of: prepared, files: context.files, to: connection.registry, absolute: context.absolute)
             }
             if saved == nil {
-                let refusals = try await PlanDraft.refusals(
-                    of: manifests, applier: applier, planning: connection.planning, images: connection.images,
-                    now: context.time.now, warn: { context.terminal.writeProgress($0) })
-                for refusal in refusals { context.terminal.writeProgress(refusal.text) }
-                guard refusals.isEmpty else { return 1 }
+                let verdict = try await PlanDraft.verdict(
+                    on: manifests, applier: applier, planning: connection.planning, images: connection.images,
+                    now: context.time.now)
+                verdict.warnings.forEach(warn)
+                for error in verdict.errors { context.terminal.writeProgress(error.text) }
+                guard verdict.errors.isEmpty else { return 1 }
             }
             var report = ApplyReport()
             // Print the partial result even if the server fails midway.

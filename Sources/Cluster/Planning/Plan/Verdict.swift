@@ -1,0 +1,30 @@
+import CorbelAPI
+public import Reports
+import Revisions
+
+/// Whether a change may be stored, according to its plan. The API server and `corbel apply` both act on it.
+public struct Verdict: Sendable, Hashable {
+    /// Why the change is refused; empty if it is not.
+    public var errors: [UserFacingError] = []
+    /// What its author should know. A missing profile, pack or Secret is no error, because it may arrive later.
+    public var warnings: [String] = []
+
+    public init() {}
+
+    public init(of report: PlanReport) {
+        errors = report.failed.filter { !$0.lacksObjects }.map(\.failure)
+        warnings = report.failed.filter(\.lacksObjects).map(\.failure.message)
+        for plan in report.clusters {
+            let name = plan.plan.clusterName
+            if plan.hasChanges { warnings += plan.plan.warnings.map { "\(name): \($0.message)" } }
+            // No approval shows what blocks a new cluster.
+            guard plan.plan.fromRevision == nil || plan.provisioning != nil else { continue }
+            for finding in plan.preflight?.content?.findings ?? []
+            where finding.severity == .blocks && finding.reason != .objectRefused {
+                warnings.append(
+                    "\(name) will be provisioned, but will not work until this is fixed: \(finding.message); "
+                        + finding.remedy)
+            }
+        }
+    }
+}
