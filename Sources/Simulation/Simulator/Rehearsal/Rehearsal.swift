@@ -103,9 +103,6 @@ public struct Rehearsal: Sendable {
     /// Returns Secrets with placeholder values: sensitive values take no part in a rehearsal.
     private static func secrets(of revisions: [ClusterRevision], cluster: String) -> [Secret] {
         var keys: [String: [String]] = [:]
-        for reference in revisions.flatMap(\.variables).compactMap(\.secret) {
-            keys[reference.name, default: []].append(reference.key)
-        }
         for (owner, own) in revisions.flatMap(\.secretKeys) {
             keys[ObjectName.layerSecret(owner, of: cluster), default: []] += own
         }
