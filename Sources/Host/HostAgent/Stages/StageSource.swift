@@ -49,9 +49,13 @@ struct StageSource: Sendable, Hashable {
     }
 
     private func limited(_ plan: StagePlan) throws -> StagePlan {
-        // A document for a later release must not break the stages of a revision that this one runs.
-        guard let accessLimit, accessLimit != document, let later = try? plans(of: accessLimit) else { return plan }
-        return plan.limitingAccess(to: later)
+        guard let accessLimit, accessLimit != document else { return plan }
+        if let later = try? plans(of: accessLimit) { return plan.limitingAccess(to: later) }
+        // A document for a later release must neither break the stages of a revision that this one runs, nor keep a
+        // removed user. So only the parts that this release can read give access.
+        let stages = (accessLimit["stages"]?.objectValue ?? [:]).map { JSONValue.object(["stages": .object([$0: $1])]) }
+        let keys = (accessLimit.objectValue ?? [:]).filter { $0.key != "stages" }.map { JSONValue.object([$0: $1]) }
+        return plan.limitingAccess(to: (keys + stages).flatMap { (try? plans(of: $0)) ?? [] })
     }
 
     /// Whether there is anything to do in a stage. An invalid document counts, so that its error is reported.
