@@ -2,6 +2,7 @@ public import APICore
 import Crypto
 import CryptoExtras
 public import Effects
+import SwiftASN1
 import X509
 
 extension CertificateAuthority {

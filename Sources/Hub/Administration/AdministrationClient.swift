@@ -10,6 +10,7 @@ public import Effects
 ///     GET, PUT, DELETE /admin/v1/certificate           ServingCertificates; PUT takes {"chain", "key"}
 ///     GET, POST        /admin/v1/backups[?verify=NAME] BackupStatus; POST starts a job
 ///     PUT              /admin/v1/backups               BackupStatus; takes a HubBackupPolicy
+///     GET, POST, PUT   /admin/v1/keys                  KeyRotationStatus; POST starts a rotation, PUT finishes it
 ///     POST             /admin/v1/recoverykey           {"key"}
 public struct AdministrationClient: Sendable {
     public static let pathPrefix = "/admin/v1/"
@@ -90,6 +91,24 @@ public struct AdministrationClient: Sendable {
     /// Makes the hub present only its own certificate.
     public func resetCertificate() async throws -> ServingCertificates {
         ServingCertificates(json: try await send("DELETE", "certificate"))
+    }
+
+    public func keys() async throws -> KeyRotationStatus { KeyRotationStatus(json: try await send("GET", "keys")) }
+
+    /// Makes the hub announce a new CA to its hosts, unless it does so already. The hub then starts again.
+    public func startKeyRotation() async throws -> KeyRotationStatus {
+        KeyRotationStatus(json: try await send("POST", "keys"))
+    }
+
+    /// Makes the hub use its new keys. The hub then starts again.
+    ///
+    /// - Parameter abandoned: The entries of `awaited` not to wait for.
+    /// - Throws: `conflict` if others are awaited, or if `requiresBackup` and no backup has the new keys.
+    public func finishKeyRotation(
+        abandoning abandoned: [String], requiresBackup: Bool
+    ) async throws -> KeyRotationStatus {
+        let body: JSONValue = ["abandon": JSONValue(abandoned), "requireBackup": .bool(requiresBackup)]
+        return KeyRotationStatus(json: try await send("PUT", "keys", body.encoded))
     }
 
     public func backups() async throws -> BackupStatus { BackupStatus(json: try await send("GET", "backups")) }

@@ -6,14 +6,19 @@ public import PKI
 
 /// Gives anybody {"ca", "time"}: the CA of the hub's own certificate, and the hub's clock. A host that is being paired
 /// compares the CA with a fingerprint that a person has entered. With `?nonce=`, the response is also a `SignedTime`.
+/// With `?announcements=1`, it has the hub's `KeyAnnouncement`s.
 public struct CAHandler: RequestHandler {
     public static let path: String = HubMessage.caPath
 
     private let ca: CertificateAuthority
     private let revisionSigner: Signer
+    private let announcements: [KeyAnnouncement]
     private let time: any TimeSource
 
-    public init(ca: CertificateAuthority, revisionSigner: Signer, time: any TimeSource) {
+    public init(
+        ca: CertificateAuthority, revisionSigner: Signer, announcements: [KeyAnnouncement] = [], time: any TimeSource
+    ) {
+        self.announcements = announcements
         self.ca = ca
         self.revisionSigner = revisionSigner
         self.time = time
@@ -32,6 +37,7 @@ public struct CAHandler: RequestHandler {
             }
         }
         json["ca"] = .string(ca.certificate.text)
+        if request.parameter("announcements") != nil { json["announcements"] = .array(announcements.map(\.json)) }
         return .document(.init(body: json.encoded))
     }
 }

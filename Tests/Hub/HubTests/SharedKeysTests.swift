@@ -32,7 +32,7 @@ struct SharedKeysTests {
         _ = try await store.put(HubRecord.key, old.record.json.encoded, expecting: .revision(old.revision))
         let joined = try await join(from: "/one")
         #expect(joined.record.keys.isComplete)
-        #expect(joined.record.keys.ca == old.record.keys.ca)
+        #expect(joined.record.keys.files["ca.pem"] == old.record.keys.files["ca.pem"])
         // Another hub, and the first one when it starts again.
         for directory in ["/two", "/one"] { #expect(try await join(from: directory) == joined) }
         #expect(files.texts["/one/pki/hosts.key"] != nil)

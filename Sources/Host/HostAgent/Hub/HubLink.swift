@@ -179,6 +179,26 @@ actor HubLink {
             through: routedClient(identity), effects: effects)
     }
 
+    /// Follows the hub's announcements of new keys. They are signed, so the connection need not be verified, and a host
+    /// that has missed a whole rotation finds its way back.
+    func followKeyAnnouncements() async throws {
+        guard let known = try await store.revisionKey() else { return }
+        var identity = routed(ClientIdentity(), by: site)
+        (identity.verifiesServer, identity.sharesConnections, identity.retriesConnections) = (false, false, false)
+        let request = HTTPRequest("GET", "\(url)\(HubMessage.caPath)?announcements=1", timeout: .seconds(30))
+        let response = try await routedClient(identity).send(request, limit: 1 << 20).document(from: url)
+        let announcements = (response["announcements"]?.arrayValue ?? []).map { KeyAnnouncement(json: $0) }
+        let bundle = PEM(bytes: try await caBundle())
+        let next = KeyAnnouncement.following(announcements, caBundle: bundle, revisionKey: known)
+        guard next.caBundle != bundle || next.revisionKey != known else { return }
+        // The key comes last, because only the old one verifies the announcement.
+        try await files.writeDurably(configuration.caFile, next.caBundle.bytes, mode: 0o644)
+        try await store.save(revisionKey: next.revisionKey)
+        revisionKey = next.revisionKey
+        logger.notice("following the hub's new keys")
+        try await use(site)
+    }
+
     func token() async throws -> String? {
         guard let file = configuration.tokenFile else { return nil }
         // The hub recognizes a host that has lost its certificate by its key.
@@ -293,6 +313,8 @@ actor HubLink {
         site = properties
         guard record != nil else { return }
         hubCA = try await caBundle()
+        let fingerprints = PEM(bytes: hubCA).blocks.suffix(8).compactMap { try? CertificateInfo(pem: $0).fingerprint }
+        session.change { $0.hubCAs = fingerprints }
         ownIdentity = try await newIdentity(for: properties)
         try reconnect()
     }

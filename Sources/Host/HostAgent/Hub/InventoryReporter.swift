@@ -23,7 +23,7 @@ struct InventoryReporter: Component {
     var reported: (patch: EdgeHost, version: String?)?
 
     /// The hub may have been restored from a backup.
-    var inputs: [Input] { [Input(hub.session) { $0.instructions?.resourceVersion }] }
+    var inputs: [Input] { [Input(hub.session) { $0.instructions?.resourceVersion }, Input(hub.session) { $0.hubCAs }] }
     let interval: Duration? = .seconds(60)
 
     /// Reads everything once an hour and when the EdgeHost changes, and in between only the files that an OS upgrade
@@ -36,6 +36,7 @@ struct InventoryReporter: Component {
             let current = await addingDiscardedFiles(to: known)
             inventory?.patch.inventory = current
         }
+        inventory?.patch.inventory.hubCAs = hub.session.value.hubCAs
         guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
         try await report(patch)
         reported = (patch, version)

@@ -20,7 +20,7 @@ struct SiteRequests: Sendable {
         // A burst of other messages must not push a request out of the queue.
         switch message {
         case .connect, .dryRun: queue.continuation.yield(message)
-        case .hello, .host, .changed, .resync: break
+        case .hello, .host, .changed, .resync, .keys: break
         }
     }
 
@@ -42,7 +42,7 @@ struct SiteRequests: Sendable {
         switch message {
         case .connect(let cluster, let id): await connections?.serve(cluster: cluster, id: id)
         case .dryRun(let id): await dryRunner.perform(id: id)
-        case .hello, .host, .changed, .resync: break
+        case .hello, .host, .changed, .resync, .keys: break
         }
     }
 }

@@ -1,4 +1,5 @@
 import AgentRuntime
+import ClusterControllers
 import CorbelAPI
 import Distributions
 import Effects
@@ -46,7 +47,8 @@ struct RotationPublisher: Component {
             if let stored, stored.generation == generation {
                 stored
             } else {
-                try await RotationKeys(generation: generation, now: effects.time.now, random: effects.random, read: read)
+                try await RotationKeys(
+                    generation: generation, now: effects.time.now, random: effects.random, read: read)
             }
         var secret = present ?? Secret(namespace: namespace, name: name)
         secret.labels[WellKnown.clusterName] = cluster.name
@@ -55,7 +57,9 @@ struct RotationPublisher: Component {
             HostPool.Role.worker.rawValue: Base64.encode(keys.ofWorker.json.encoded),
         ]
         if present == nil { secret.type = clusterSecretType }
-        _ = present == nil ? try await site.create(secret, by: "corbel-agent") : try await site.update(secret, by: "corbel-agent")
+        _ =
+            present == nil
+            ? try await site.create(secret, by: "corbel-agent") : try await site.update(secret, by: "corbel-agent")
         logger.notice("published the keys of a CA rotation", metadata: ["generation": "\(generation)"])
     }
 }
@@ -68,7 +72,9 @@ extension RotationKeys {
         generation: Int, now: Timestamp, random: some RandomSource, read: (String) async throws -> [UInt8]
     ) async throws {
         // The first value of a bundle is the one in use.
-        func first(_ file: String) async throws -> PEM { PEM(bytes: try await read(file)).blocks.first ?? PEM(text: "") }
+        func first(_ file: String) async throws -> PEM {
+            PEM(bytes: try await read(file)).blocks.first ?? PEM(text: "")
+        }
         var (old, new): ([String: String], [String: String]) = ([:], [:])
         for name in Self.cas {
             let (certificate, key) = ("\(name).crt", "\(name).key")

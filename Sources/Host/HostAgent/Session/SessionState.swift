@@ -13,6 +13,10 @@ struct SessionState: Sendable {
     var reachability = HealthSignal.unknown
     /// What the hub last asked of the host; `nil` until it has said.
     var instructions: HostInstructions?
+    /// The number of the hub's announcements of new keys.
+    var keyAnnouncements = 0
+    /// The SHA-256 of each CA that the host trusts for the hub.
+    var hubCAs: [String] = []
     var cache = HubCache()
 
     /// The version of the EdgeHost; `nil` without a session.
@@ -26,6 +30,7 @@ struct SessionState: Sendable {
             (failure, instructions) = (nil, new)
             cache.record(new.resourceVersion, of: host)
         case .changed(let key, let version): cache.record(version, of: key)
+        case .keys(let count): keyAnnouncements = count
         case .connect, .dryRun: break
         }
     }

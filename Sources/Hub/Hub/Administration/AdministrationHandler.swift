@@ -16,12 +16,14 @@ struct AdministrationHandler: RequestHandler {
     let inspector: HubInspector
     let certificates: CertificateService
     let backups: BackupService
+    let keys: KeyRotationService
     let auditLog: AuditSearch
     let authorizer: any Authorizer
 
     init(
         _ configuration: HubConfiguration, directory: DataDirectory, health: HealthHandler, registry: Registry,
-        store: any ResourceStore, client: any ResourceClient, authorizer: any Authorizer, logger: Logger
+        store: any ResourceStore, keys: ServingKeys, client: any ResourceClient, authorizer: any Authorizer,
+        logger: Logger
     ) {
         inspector = HubInspector(
             configuration: configuration, directory: directory, health: health, registry: registry, client: client,
@@ -30,10 +32,12 @@ struct AdministrationHandler: RequestHandler {
         backups = BackupService(configuration, directory: directory, store: store, logger: logger)
         auditLog = AuditSearch(AuditDirectory(path: directory.auditPath), files: directory.files)
         self.authorizer = authorizer
+        self.keys = KeyRotationService(
+            keys: keys, store: store, client: client, directory: directory, isLocal: configuration.ownHost != nil)
     }
 
     /// Follows the custom certificate and performs backup jobs, until it is cancelled.
-    func run() async throws { try await runTogether([certificates.run, backups.run]) }
+    func run() async throws { try await runTogether([certificates.run, backups.run, keys.watch]) }
 
     func handle(_ request: APIRequest) async -> APIResponse {
         do {
@@ -55,6 +59,12 @@ struct AdministrationHandler: RequestHandler {
         switch (verb, part) {
         case ("get", "status"): return try await status().json
         case ("get", "storage"): return try await inspector.storage().json
+        case ("get", "keys"): return try await keys.status().json
+        case ("create", "keys"): return try await keys.start().json
+        case ("update", "keys"):
+            let body = (try? JSONValue(parsing: request.body)) ?? [:]
+            let abandoned = body["abandon"]?.stringList ?? []
+            return try await keys.finish(abandoning: abandoned, requiresBackup: body["requireBackup"] != false).json
         case ("get", "certificate"), ("get", "backups"): break
         case ("update", "certificate"): try await certificates.set(try certificate(in: request))
         case ("delete", "certificate"): try await certificates.reset()
@@ -71,7 +81,13 @@ struct AdministrationHandler: RequestHandler {
     private func status() async throws -> HubStatus {
         var status = try await inspector.status()
         guard status.isReady else { return status }
-        status.warnings["backups"] = try await backups.status().warning(at: inspector.directory.time.now)
+        let now = inspector.directory.time.now
+        for (name, ca) in [("CA", keys.keys.ca), ("host CA", keys.keys.hostCA)]
+        where ca.info.validity.notAfter <= now + .seconds(365 * 86_400) {
+            let remedy = name == "CA" ? "run `corbel system rotate-keys`" : "move the clusters to a new hub"
+            status.warnings[name] = "expires at \(ca.info.validity.notAfter.rfc3339): \(remedy)"
+        }
+        status.warnings["backups"] = try await backups.status().warning(at: now)
         return status
     }
 

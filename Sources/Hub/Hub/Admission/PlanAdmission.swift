@@ -1,4 +1,5 @@
 import APIServer
+import ClusterControllers
 import ContentStore
 import CorbelAPI
 import Effects
@@ -38,15 +39,15 @@ final class PlanAdmission: AdmissionPlugin {
         guard Self.isPlanned(request), known(request) == nil, let resolver = resolver.withLock({ $0 }) else {
             return request.object
         }
-        let verdict = try await firstResult(of: [
-            { try await self.verdict(on: request, resolver) },
-            { [time] in
+        let verdict: Verdict = try await firstResult(of: [
+            { @Sendable in try await self.verdict(on: request, resolver) },
+            { @Sendable [time] in
                 try await time.sleep(for: Self.timeout)
                 return Self.unchecked(request, "the plan takes longer than \(Self.timeout.goNotation)")
             },
         ])
         guard verdict.errors.isEmpty else {
-            throw request.invalid(verdict.errors.map { .forbidden("spec", $0.message) })
+            throw request.invalid(verdict.errors.map { FieldError.forbidden("spec", $0.message) })
         }
         let now = time.uptime
         accepted.withLock { all in
@@ -63,7 +64,7 @@ final class PlanAdmission: AdmissionPlugin {
     }
 
     private static func key(of request: AdmissionRequest) -> [JSONValue] {
-        [request.object.reference, request.old?.spec ?? .null, request.object.spec]
+        [.string("\(request.object.key)"), request.old?.spec ?? .null, request.object.spec]
     }
 
     private static func isPlanned(_ request: AdmissionRequest) -> Bool {

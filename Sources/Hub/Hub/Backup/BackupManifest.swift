@@ -8,7 +8,7 @@ public struct BackupManifest: NestedObject {
         public let time = Field<Timestamp?>("time", "When the backup was created.")
         public let revision = Field<Int64>("revision", "The revision of the store.")
         public let objects = Field<Int>("objects", "The number of objects in the store.")
-        public let hub = Field<String>("hub", "The SHA-256 digest of the hub's `pki/ca.pem`.")
+        public let hub = Field<String>("hub", "The SHA-256 digest of the hub's `pki/hosts.pem`.")
         public let history = Field<String?>("history", "The ID of the restore that the hub has come from.")
         public let host = Field<String?>("host", "The EdgeHost on which a local hub has run.")
         public let excludesRegistry = Field<Bool>("withoutRegistry", "Whether the registry was left out.")

@@ -80,7 +80,7 @@ public struct HubBackup: Sendable {
         manifest.time = now
         manifest.revision = archived.revision.rawValue
         manifest.objects = archived.objects
-        manifest.hub = try await directory.digest(of: "pki/ca.pem") ?? ""
+        manifest.hub = try await directory.digest(of: "pki/hosts.pem") ?? ""
         let record = try await StoreArchive().value(of: BackupRecord.key, in: "\(scratch)/\(BackupManifest.store)")
         manifest.history = BackupRecord(encrypted: record, with: key).history
         manifest.host = hub.ownHost

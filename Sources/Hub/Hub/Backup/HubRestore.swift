@@ -106,8 +106,8 @@ public struct HubRestore: Sendable {
         }
         // A hub takes these steps when it starts.
         try await directory(path).prepare()
-        _ = try await ServingKeys(in: directory(path))
         try await store.resetHistory(storeOf: staging) {
+            _ = try await ServingKeys(in: directory(path), store: EncryptedStore($0, key: key))
             try await prepare(EncryptedStore($0, key: key), &found)
             if purpose == .serving { try await separateBackups(of: EncryptedStore($0, key: key)) }
         }
@@ -152,7 +152,7 @@ public struct HubRestore: Sendable {
     }
 
     private func requireSameHub(as manifest: BackupManifest, in path: String) async throws {
-        let ca = try await directory(path).digest(of: "pki/ca.pem") ?? manifest.hub
+        let ca = try await directory(path).digest(of: "pki/hosts.pem") ?? manifest.hub
         let present = try await directory(path).findRecoveryKey() ?? key
         guard ca != manifest.hub || present.id != key.id else { return }
         throw StatusError(

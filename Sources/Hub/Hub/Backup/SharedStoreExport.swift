@@ -13,11 +13,11 @@ struct SharedStoreExport: Sendable {
     ///
     /// - Throws: `conflict` unless the data directory has the store's CA.
     func write(to directory: String, for dataDirectory: String, files: any FileStore) async throws {
-        let ca = try await files.read(dataDirectory + "/pki/ca.pem", limit: 64 << 10)
+        let ca = try await files.read(dataDirectory + "/pki/hosts.pem", limit: 64 << 10)
         try await files.makeDirectory(directory, mode: 0o700)
         try await etcd.connect(files: files, time: time) { cluster in
             let found = try await HubRecord.find(in: try await cluster.store())
-            guard let record = found?.record, record.keys.ca == ca else {
+            guard let record = found?.record, record.keys.identity == ca else {
                 throw StatusError(.conflict, "--store: \(etcd.address.text) is not the store of \(dataDirectory)")
             }
             try record.requireServing(etcd.address.text)

@@ -45,7 +45,7 @@ extension DataDirectory {
     func adopt(_ encrypted: HubKeys, of store: String) async throws {
         let keys = try encrypted.decrypted(with: try await recoveryKey(), of: store)
         let present = try await self.keys()
-        for name in HubKeys.names {
+        for name in HubKeys.names where !HubKeys.rotated.contains(name) {
             // A key that only the directory has is no conflict: `SharedStore.join` adds it to the store.
             guard let own = present.files[name], let shared = keys.files[name], own != shared else { continue }
             throw StatusError(
@@ -55,8 +55,17 @@ extension DataDirectory {
         }
         for name in HubKeys.names where present.files[name] == nil {
             guard let bytes = keys.files[name] else { continue }
-            let mode: UInt16 = name.hasSuffix(".key") ? 0o600 : 0o644
-            try await files.writeDurably("\(path)/pki/\(name)", bytes, mode: mode)
+            try await write(bytes, toKey: name)
         }
+    }
+
+    /// Writes the keys that differ from those in the directory.
+    func replace(with keys: HubKeys) async throws {
+        let present = keys.files.isEmpty ? keys : try await self.keys()
+        for (name, bytes) in keys.files where present.files[name] != bytes { try await write(bytes, toKey: name) }
+    }
+
+    private func write(_ bytes: [UInt8], toKey name: String) async throws {
+        try await files.writeDurably("\(path)/pki/\(name)", bytes, mode: name.hasSuffix(".key") ? 0o600 : 0o644)
     }
 }

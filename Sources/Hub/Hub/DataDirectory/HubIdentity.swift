@@ -17,6 +17,8 @@ struct HubIdentity: Sendable {
     let ownNames: [String]
     /// The names and addresses from `--tls-san`, under which other machines reach the hub.
     let alternativeNames: [String]
+    /// The CA that is about to replace `ca`.
+    var nextCA: PEM?
 
     /// Returns `alternativeNames`, or if that is empty, the external names in the existing certificate. Otherwise a
     /// restart without `--tls-san` would lock out every host at the next renewal.
@@ -70,7 +72,8 @@ struct HubIdentity: Sendable {
         let pair = try await directory.certificate("admin", administrator, of: ca, validity: Self.validity)
         try await directory.writeKubeconfig(
             Kubeconfig(
-                name: "corbel", server: url, caBundle: ca.certificate.bytes, userName: "corbel-admin",
+                name: "corbel", server: url, caBundle: ca.certificate.bytes + (nextCA?.bytes ?? []),
+                userName: "corbel-admin",
                 certificate: pair.certificate.bytes, privateKey: pair.key.bytes))
     }
 

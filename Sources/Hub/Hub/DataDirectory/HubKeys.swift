@@ -8,6 +8,9 @@ struct HubKeys: Sendable, Hashable, CustomStringConvertible {
     /// certificate or a public key without it.
     static let names = ["ca", "hosts", "revisions", "tokens"].flatMap { ["\($0).key", "\($0).pem"] }
 
+    /// Those that a ``KeyRotationRecord`` replaces.
+    static let rotated = ["ca.key", "ca.pem", "revisions.key", "revisions.pem"]
+
     /// The content of the files, by name.
     private(set) var files: [String: [UInt8]]
 
@@ -17,13 +20,13 @@ struct HubKeys: Sendable, Hashable, CustomStringConvertible {
 
     var json: JSONValue { JSONValue(files.mapValues { String(repairing: $0) }) }
 
-    /// The certificate of the hub CA, which identifies a hub to its hosts.
-    var ca: [UInt8]? { files["ca.pem"] }
+    /// The certificate of the host CA, which never changes and so identifies a hub.
+    var identity: [UInt8]? { files["hosts.pem"] }
 
     var isComplete: Bool { Self.names.allSatisfy { files[$0] != nil } }
 
-    /// Only the CA's certificate, for the record of a store whose keys are in a data directory.
-    var caCertificateOnly: HubKeys { HubKeys(files: files.filter { $0.key == "ca.pem" }) }
+    /// Only ``identity``, for the record of a store whose keys are in a data directory.
+    var identityOnly: HubKeys { HubKeys(files: files.filter { $0.key == "hosts.pem" }) }
 
     func with(_ ca: CertificateAuthority, as name: String) throws -> HubKeys {
         var keys = self

@@ -35,8 +35,7 @@ struct HubAPI: Sendable {
             hasOwnStore: !environment.configuration.sharesStore)
         administration = AdministrationHandler(
             environment.configuration, directory: directory, health: health, registry: hub.registry, store: hub.store,
-            client: hub.client,
-            authorizer: hub.access.authorizer, logger: logger)
+            keys: hub.keys, client: hub.client, authorizer: hub.access.authorizer, logger: logger)
     }
 
     /// Returns the handler of all paths. It holds the limits and the connections to sites, so a hub makes only one.
@@ -78,15 +77,18 @@ struct HubAPI: Sendable {
     /// Registration and heartbeats, snapshots and the pivot.
     private func hostRoutes() throws -> Routes {
         let (client, time) = (hub.client, hub.environment.time)
-        let registration = RegistrationHandler(
+        var registration = RegistrationHandler(
             client: client, ca: hub.keys.hostCA, time: time, random: hub.environment.random, monitor: hub.heartbeats,
             budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions)
+        registration.keyAnnouncements = hub.keys.rotation.announcements.count
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)
         let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)
         return [
             RegistrationHandler.pathPrefix: registration,
-            CAHandler.path: CAHandler(ca: hub.keys.ca, revisionSigner: hub.keys.revisionSigner, time: time),
+            CAHandler.path: CAHandler(
+                ca: hub.keys.ca, revisionSigner: hub.keys.revisionSigner,
+                announcements: hub.keys.rotation.announcements, time: time),
             HubSnapshots.pathPrefix: OpenRequestLimitHandler(snapshots, limit: { _ in 4 }),
             PivotHandler.pathPrefix: OpenRequestLimitHandler(pivot, limit: { _ in 2 }),
         ]

@@ -46,7 +46,7 @@ struct HubComponents: Sendable {
         let time = environment.time
         self.environment = environment
         self.store = store
-        keys = try await ServingKeys(in: environment.directory)
+        keys = try await ServingKeys(in: environment.directory, store: store)
         access = try environment.accessControl(for: store, keys)
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
         let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
@@ -88,7 +88,7 @@ struct HubComponents: Sendable {
         return HubIdentity(
             directory: environment.directory, ca: keys.ca,
             ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
-            alternativeNames: configuration.alternativeNames)
+            alternativeNames: configuration.alternativeNames, nextCA: keys.rotation.nextCA)
     }
 }
 

@@ -9,6 +9,7 @@ public import Identity
 public import Logging
 import ResourceClient
 public import ResourceStore
+import Synchronization
 
 /// The management plane in one process: API server, registration, health checks and background work.
 public struct HubServer: Sendable {
@@ -52,6 +53,25 @@ public struct HubServer: Sendable {
     /// Serves until it is cancelled, then shuts down gracefully.
     public func run(store: any ResourceStore, onReady: @escaping @Sendable (Readiness) async -> Void) async throws {
         try await HubRecord.requireServing(from: store, named: "sqlite:\(environment.configuration.dataDirectory)")
+        var server = self
+        while true {
+            let port = Mutex(server.environment.configuration.port)
+            do {
+                return try await server.serve(from: store) { ready in
+                    port.withLock { $0 = ServerURL(root: ready.url)?.port ?? $0 }
+                    await onReady(ready)
+                }
+            } catch is KeyRotationService.KeysChanged {
+                // The system may have chosen it.
+                server.environment.configuration.port = port.withLock { $0 }
+                environment.logger.notice("starting again with other keys")
+            }
+        }
+    }
+
+    private func serve(
+        from store: any ResourceStore, onReady: @escaping @Sendable (Readiness) async -> Void
+    ) async throws {
         let hub = try await HubComponents(opening: store, in: environment)
         let api = HubAPI(hub)
         let runsControllers = environment.configuration.runsControllers

@@ -1,4 +1,5 @@
 import PKI
+import ResourceStore
 
 /// The keys that a running hub uses. Its first start creates them in the data directory.
 struct ServingKeys: Sendable {
@@ -9,7 +10,11 @@ struct ServingKeys: Sendable {
     let tokenSigner: Signer
     let revisionSigner: Signer
 
-    init(in directory: DataDirectory) async throws {
+    let rotation: KeyRotationRecord
+
+    init(in directory: DataDirectory, store: any ResourceStore) async throws {
+        rotation = try await KeyRotationRecord(in: store)
+        try await directory.replace(with: rotation.current)
         ca = try await directory.ca()
         hostCA = try await directory.hostCA()
         tokenSigner = try await directory.tokenSigner()

@@ -90,7 +90,7 @@ public struct StoreMigration: Sendable {
             throw StatusError(.notFound, "\(source.name) does not belong to a hub: check the address and its prefix")
         }
         let keys = try await directory(path).keys()
-        guard keys.ca != nil, try await source.store.count("/") > 0 else {
+        guard keys.identity != nil, try await source.store.count("/") > 0 else {
             throw StatusError(.notFound, "\(source.name) does not belong to a hub: none has served from it")
         }
         // Throws if a key is missing. The first hub on the target would replace it with one that hosts do not trust.
@@ -106,7 +106,7 @@ public struct StoreMigration: Sendable {
         if case .moved = found?.record.state { return }
         let record = HubRecord(
             state: .moved(to: target.name), migration: migration,
-            keys: source.dataDirectory == nil ? keys : keys.caCertificateOnly,
+            keys: source.dataDirectory == nil ? keys : keys.identityOnly,
             ahead: found?.record.ahead ?? 0)
         try await write(record, to: source, over: found?.revision)
     }
@@ -141,7 +141,7 @@ public struct StoreMigration: Sendable {
         }
         let record = HubRecord(
             state: .importing(from: source.name), migration: random.uuid(),
-            keys: target.dataDirectory == nil ? origin.keys : origin.keys.caCertificateOnly, ahead: ahead)
+            keys: target.dataDirectory == nil ? origin.keys : origin.keys.identityOnly, ahead: ahead)
         let revision = try await write(record, to: target, over: nil)
         return .init(record: record, revision: revision)
     }
@@ -172,7 +172,7 @@ public struct StoreMigration: Sendable {
 extension HubRecord {
     /// Whether this record's store is the target of a migration from the store with the record `source`.
     fileprivate func isTarget(of source: HubRecord) -> Bool {
-        guard keys.ca == source.keys.ca else { return false }
+        guard keys.identity == source.keys.identity else { return false }
         return switch (state, source.state) {
         case (.importing, .serving): true
         case (.importing, .moved), (.serving, .moved): !migration.isEmpty && migration == source.migration

@@ -4,6 +4,7 @@ import Effects
 import Planning
 import Reports
 import ResourceClient
+import Synchronization
 
 /// `corbel apply`.
 struct Apply: TerminalCommand {
@@ -53,9 +54,9 @@ struct Apply: TerminalCommand {
         let manifests = if let saved { saved.manifests } else { try await context.manifests(files) }
         return try await context.connected(options) { connection in
             // The API server repeats the warnings of the plan, for each object.
-            let shown = Observed<Set<String>>([])
+            let shown = Mutex<Set<String>>([])
             let warn: @Sendable (String) -> Void = { text in
-                if shown.change({ $0.insert(text).inserted }) { context.terminal.writeProgress("warning: \(text)\n") }
+                if shown.withLock({ $0.insert(text).inserted }) { context.terminal.writeProgress("warning: \(text)\n") }
             }
             let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun, onWarning: warn)
             let client = applier.client

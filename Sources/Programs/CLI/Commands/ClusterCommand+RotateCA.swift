@@ -5,6 +5,7 @@ import KubeClient
 import Planning
 import Reports
 import ResourceClient
+import Revisions
 
 extension ClusterCommand {
     /// `corbel cluster rotate-ca`.
@@ -30,8 +31,15 @@ extension ClusterCommand {
         @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
         var name: String
 
-        @Option(help: ArgumentHelp("The last step to take.", valueName: "step"))
-        var until = CARotation.Step.complete
+        @Option(
+            help: ArgumentHelp("The last step to take: Trust, Use or Complete. (default: Complete)", valueName: "step"),
+            transform: { text in
+                guard let step = CARotation.Step(rawValue: text) else {
+                    throw ValidationError("must be Trust, Use or Complete")
+                }
+                return step
+            })
+        var until: CARotation.Step?
 
         @Option(
             help: ArgumentHelp("How long to wait for each update. (default: 24h)", valueName: "duration"),
@@ -49,10 +57,12 @@ extension ClusterCommand {
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
-                let first = try await RotationRequest(of: name, in: connection.namespace, until: until, connection.client)
+                let first = try await RotationRequest(
+                    of: name, in: connection.namespace, until: until ?? .complete, connection.client)
                 var request = first
                 while request.reached < first.goal {
-                    let plan = try await request.plan(connection.client, connection.planning, images: connection.images, now: context.time.now)
+                    let plan = try await request.plan(
+                        connection.client, connection.planning, images: connection.images, now: context.time.now)
                     if dryRun {
                         context.terminal.writeResult(options.output.render(["plan": plan.json], text: plan.text))
                         return 0
@@ -102,7 +112,8 @@ extension ClusterCommand {
 
         private func confirm(_ request: RotationRequest, _ plan: ClusterPlan, _ context: CommandContext) async throws {
             if !downtime, let text = plan.plan.downtime {
-                throw UserFacingError("this step causes downtime: \(text)", hint: "to approve that too, pass --downtime")
+                throw UserFacingError(
+                    "this step causes downtime: \(text)", hint: "to approve that too, pass --downtime")
             }
             if yes { return }
             guard context.terminal.isInteractive else {
@@ -128,10 +139,8 @@ extension ClusterCommand {
 
         private func waiter(_ awaited: String, _ connection: Connection, _ context: CommandContext) -> ObjectWaiter {
             ObjectWaiter(
-                client: connection.client, time: context.time, progress: context.progress, 
-                timeout: timeout?.duration ?? .seconds(86_400),                awaited: awaited)
+                client: connection.client, time: context.time, progress: context.progress,
+                timeout: timeout?.duration ?? .seconds(86_400), awaited: awaited)
         }
     }
 }
-
-extension CARotation.Step: ExpressibleByArgument {}

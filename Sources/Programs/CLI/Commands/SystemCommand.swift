@@ -12,7 +12,7 @@ struct SystemCommand: ParsableCommand {
         discussion: """
               corbel system status
               corbel system backups --create
-            """, subcommands: [Status.self, Storage.self, Backups.self, Policy.self, Key.self])
+            """, subcommands: [Status.self, Storage.self, Backups.self, Policy.self, Key.self, RotateKeys.self])
 
     struct Status: TerminalCommand {
         static let configuration = CommandConfiguration(

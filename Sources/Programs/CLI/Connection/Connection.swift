@@ -32,8 +32,12 @@ struct Connection: Sendable {
     }
 
     /// Returns an applier for the kinds that the server serves.
-    func applier(force: Bool = false, isDryRun: Bool = false) async throws -> ObjectApplier {
-        let (client, kinds) = try await discovering()
+    func applier(
+        force: Bool = false, isDryRun: Bool = false, onWarning: (@Sendable (String) -> Void)? = nil
+    ) async throws -> ObjectApplier {
+        let (discovered, kinds) = try await discovering()
+        var client = discovered
+        client.onWarning = onWarning
         return ObjectApplier(client: client, kinds: kinds, namespace: namespace, force: force, isDryRun: isDryRun)
     }
 

@@ -15,6 +15,9 @@ public struct HostInventory: NestedObject {
             "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
         public let imageRoomBytes = Field<Int64?>(
             "imageRoomBytes", "The free space for downloading an image, in bytes.")
+        public let hubCAs = Field<[String]>(
+            "hubCAs", "The SHA-256 of the last 8 CAs that the host trusts for the hub.", .count(0...8),
+            .each(.length(0...64)), .omitEmpty)
         public let discardedFiles = Field<[String]>(
             "discardedFiles", "The first 50 changed files in /etc that an OS upgrade would discard.",
             .count(0...HostInventory.discardedFileLimit), .each(.length(0...256)))
