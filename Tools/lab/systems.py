@@ -11,6 +11,7 @@ from pathlib import Path
 
 from . import containers, distribution, programs, roots
 from .cache import CACHE, cached, fingerprint
+from .network import HUB_ADDRESS
 from .shell import CORBEL, PROJECT, LabError, run
 
 BUILDER = PROJECT / "Sources/Host/ImageBuilder"
@@ -22,6 +23,12 @@ EMULATOR_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_t
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
 if not distribution.IS_KUBEADM:
     BROKEN_KUBELET = "[Service]\nExecStart=\nExecStart=/bin/false\n"
+# Like a driver or a firewall rule that breaks only the way out of the site.
+ISOLATED_AGENT = f"""\
+[Service]
+ExecStartPre=-ip route add blackhole {HUB_ADDRESS}/32
+ExecStopPost=-ip route delete blackhole {HUB_ADDRESS}/32
+"""
 # Like a migration that fails halfway: no version of the hub can serve from what it leaves.
 BROKEN_HUB = """\
 [Service]
@@ -49,13 +56,14 @@ class Kubernetes(Image):
     """Kubernetes, with all container images of the lab's cluster."""
 
 
-def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False) -> System:
+def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False,
+           isolated: bool = False) -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
     build deletes the previous one of the same version. With `hub`, it has the programs for local management,
-    and it is the hub that is broken."""
-    return _system(version, broken, recipe, hub)
+    and it is the hub that is broken. An `isolated` system does not reach the hub."""
+    return _system(version, broken, recipe, hub, isolated)
 
 
 def kubernetes(version: str | None = None, runtime: bool = True) -> Kubernetes:
@@ -94,7 +102,7 @@ def signing_key(name: str = "lab") -> Path:
 
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
-def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
+def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool) -> System:
     agent, root = _agent(), roots.root(recipe)
     boot = ["--for-containers"] if recipe == "lab" else ["--kernel-arguments", EMULATOR_ARGUMENTS]
     hub_programs = [CORBEL, programs.helm() / "helm", programs.etcd() / "etcd"] if hub else []
@@ -112,6 +120,8 @@ def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
             _replace(tree / "usr/lib/systemd/system/corbel-hub.service.d/20-broken.conf", BROKEN_HUB)
         elif broken:
             _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
+        if isolated:
+            _replace(tree / "usr/lib/systemd/system/corbel-agent.service.d/20-isolated.conf", ISOLATED_AGENT)
         if hub:
             run("strip", "-o", scratch / "corbel", CORBEL)
             run("cp", *hub_programs[1:], scratch)
@@ -119,6 +129,7 @@ def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
         return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *options]
 
     inputs = [LAB_FILES, agent, root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
+    inputs += [ISOLATED_AGENT] if isolated else []
     return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
 

@@ -15,6 +15,7 @@ public enum Reconcilers {
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
                 RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(), ClusterDNSReconciler(),
+                ImageFallbackReconciler(term: term),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }

@@ -24,6 +24,7 @@ public enum ClusterValidation {
         let limits = [
             problem(of: fields.validateTimeout, in: policy, at: "spec.update", HostTask.validateTimeoutSeconds),
             problem(of: fields.validateLimit, in: policy, at: "spec.update", HostTask.validateLimitSeconds),
+            problem(of: fields.fallbackAfter, in: policy, at: "spec.update", 0...365 * 86_400),
         ]
         let windows = policy.windows.enumerated().map { index, window in
             problem(

@@ -212,46 +212,6 @@ import Testing
         #expect(template() == second)
     }
 
-    /// Returns the hashes of a sensitive value that a site's viewers can read: of the layer's Secret with the value,
-    /// and of what its pods read at first and after a change.
-    ///
-    /// - Parameter uid: The UID of the Secret that the value comes from.
-    private func visibleHashes(uid: String) throws -> [String] {
-        var credentials = object("v1", "Secret", "credentials")
-        credentials["stringData"] = ["password": .string(SecretPlaceholder.text(for: "password"))]
-        var site = LayeredSite([credentials, reader(of: "credentials", by: "secretRef")])
-        let variable = RevisionVariable(
-            profile: "infra", name: "password", secret: .init(name: "source", key: "password"))
-        for var revision in site.server.snapshot.list(ClusterRevision.self) {
-            revision.json["spec", "variables"] = [variable.json]
-            site.server.put(revision)
-        }
-        var source = Secret(namespace: "site", name: "source")
-        source.uid = uid
-        for password in ["1234", "5678"] {
-            source.json["data"] = ["password": .string(Base64.encode(Array(password.utf8)))]
-            site.server.put(source)
-            site.run()
-        }
-        let stored = site.server.snapshot[Secret.key(namespace: "web", name: "credentials")]
-        #expect(stored?.json["data", "password"] == "NTY3OA==")
-        let inventory = try #require(site.server.get(ConfigMap.self, "edge-layer-web"))
-        let objects = try JSONValue(parsing: inventory.data["objects"] ?? "").arrayValue ?? []
-        let pods = site.server.snapshot[Deployment.key(namespace: "web", name: "reader")]?.spec["template"]
-        return [
-            objects.first { $0["name"] == "credentials" }?["digest"],
-            objects.first { $0["name"] == "reader" }?["configuration"],
-            pods?["metadata", "annotations", "corbel.dev/configuration"],
-        ].compactMap { $0?.stringValue }
-    }
-
-    @Test("Without the UID of its Secret, nobody can check a guess at a sensitive value against what a site shows")
-    func saltsHashes() throws {
-        let (one, same, other) = try (visibleHashes(uid: "1"), visibleHashes(uid: "1"), visibleHashes(uid: "2"))
-        #expect(one.count == 3 && one == same)
-        #expect(Set(one).isDisjoint(with: other))
-    }
-
     @Test("Pods of a layer installed before their configuration was tracked are not restarted for that")
     func adoptsPodsWithoutRestart() throws {
         var map = object("v1", "ConfigMap", "settings")

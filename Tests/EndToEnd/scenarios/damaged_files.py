@@ -1,4 +1,4 @@
-"""A host repairs its damaged Kubernetes image, site properties and certificates by itself."""
+"""A host repairs its damaged Kubernetes image, site properties, certificates and CAs by itself."""
 
 import checks
 from lab.lab import control_plane
@@ -25,8 +25,9 @@ def run(test: Scenario):
     servers = host.run("resolvectl", "dns")
     test.check("it has kept its DNS server", SERVER in servers, servers)
 
-    test.say("certificates, a key and a kubeconfig are empty after a power cut")
-    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf"]
+    test.say("certificates, CAs, keys and a kubeconfig are empty after a power cut")
+    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf", "pki/ca.crt", "pki/etcd/ca.key", "pki/sa.key"]
+    test.expect("the host has a copy of its keys", lambda: (host.path("/etc/kubernetes/pki/sa.key.last-good").exists(), ""))
     host.run("truncate", "--size=0", *[f"/etc/kubernetes/{name}" for name in names])
     host.cut_power()
     host.power_on()

@@ -76,7 +76,7 @@ struct ContractTests {
         let lists = [try own.initialize(host), try own.join(host), try own.restore(host)]
         let creates: [Bool] = lists.map { steps in steps.contains { $0.operation == create } }
         #expect(creates == [true, false, false])
-        #expect(own.joinMaterial.controlPlaneFiles.last?.path == Hardening.encryptionFile)
+        #expect(own.joinMaterial.controlPlaneFiles.last { !$0.isOptional }?.path == Hardening.encryptionFile)
     }
 
     @Test("A renewal needs no API server, risks no quorum, and ends on the disk", arguments: names)

@@ -158,7 +158,7 @@ struct KubeadmTests {
     func pointsKubeletAtBalancerDuringUpgrade() throws {
         func servers(_ steps: [HostStep]) -> [String] {
             steps.compactMap { step in
-                if case .setServer(let url, _) = step.operation { return url }
+                if case .set("server", let url, _) = step.operation { return url }
                 return step.name == "run kubeadm upgrade" ? "upgrade" : nil
             }
         }

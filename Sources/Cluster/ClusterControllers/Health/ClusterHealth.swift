@@ -111,10 +111,11 @@ struct ClusterHealth {
         return hosts.filter(\.hasJoined).compactMap { host in
             guard let running = host.running, running.revision == wanted.revision, !wanted.hasSystem(running.osDigest)
             else { return nil }
+            let cause = host.task?.parameters.isFallback == true ? "does not reach the hub" : "no longer boots"
             return Finding(
                 level: .yellow, reason: .systemRolledBack,
                 message: "\(host.hostName) runs its previous system \(running.osVersion) again, because "
-                    + "\(wanted.osVersion) no longer boots; the next update of hosts reinstalls it")
+                    + "\(wanted.osVersion) \(cause); the next update of hosts reinstalls it")
         }
     }
 

@@ -6,7 +6,7 @@ import Revisions
 /// An object of a layer as it is applied, with secrets filled in and the layer's label.
 struct LayerManifest {
     let object: Unstructured
-    /// The same object with fingerprints in place of the sensitive values. Only this is hashed.
+    /// The same object with placeholders in place of the sensitive values. Only this is hashed.
     let masked: Unstructured
     let key: ObjectKey
     let place: LayerPlan.Place
@@ -18,14 +18,14 @@ struct LayerManifest {
     /// The hash of the configuration that its pods are to read.
     var configuration: String?
 
-    init(_ manifest: Unstructured, layer: String, values: [String: String], fingerprints: [String: String]) {
+    init(_ manifest: Unstructured, layer: String, values: [String: String]) {
         let names = SecretPlaceholder.variables(in: manifest.json)
-        func filled(with values: [String: String]) -> Unstructured {
-            let json = names.isEmpty ? manifest.json : SecretPlaceholder.filling(manifest.json, with: values).tree
-            return Self.prepared(Unstructured(json: json), layer: layer)
-        }
-        object = filled(with: values)
-        masked = names.isEmpty ? object : filled(with: fingerprints)
+        masked = Self.prepared(manifest, layer: layer)
+        object =
+            names.isEmpty
+            ? masked
+            : Self.prepared(
+                Unstructured(json: SecretPlaceholder.filling(manifest.json, with: values).tree), layer: layer)
         key = object.key
         place = LayerPlan.place(of: key.kind)
         digest = Self.digest(of: masked.json.encoded)

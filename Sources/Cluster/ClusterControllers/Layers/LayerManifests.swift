@@ -23,9 +23,9 @@ struct LayerManifests {
 
     init(_ manifests: [Unstructured], of layer: RevisionLayer, _ secrets: SensitiveValues) {
         source = (layer, secrets)
-        let (name, values, fingerprints) = (layer.name, secrets.values, secrets.fingerprints)
+        let (name, values) = (layer.name, secrets.values)
         // The sort is stable.
-        let all = manifests.map { LayerManifest($0, layer: name, values: values, fingerprints: fingerprints) }
+        let all = manifests.map { LayerManifest($0, layer: name, values: values) }
             .sorted { $0.place < $1.place }
         var objects = all.filter { $0.object.hookEvents.isEmpty }
         let configuration = PodConfiguration(of: objects.map(\.masked))

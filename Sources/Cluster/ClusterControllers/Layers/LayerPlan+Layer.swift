@@ -46,8 +46,8 @@ extension LayerPlan {
             let source: ClusterRevision? = revision ?? inventory.revisionOfDeleteHooks.flatMap { scope.find($0) }
             let layer = source?.layers.first { $0.name == name }
             var manifests = LayerManifests.empty
-            if let source, let layer, let embedded = layer.embedding(snapshot.document) {
-                let secrets = SensitiveValues(of: layer, in: source, scope)
+            if let layer, let embedded = layer.embedding(snapshot.document) {
+                let secrets = SensitiveValues(of: layer, scope)
                 manifests =
                     known.flatMap { $0.manifests.source == (layer, secrets) ? $0.manifests : nil }
                     ?? LayerManifests(embedded.manifests, of: layer, secrets)

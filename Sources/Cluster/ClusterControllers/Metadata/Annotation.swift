@@ -32,6 +32,8 @@ public enum Annotation {
     public static let admitted = "corbel.dev/admitted"
     /// On a HostMachine: when it last got a `RetriedTask`, by the controller's clock.
     public static let retriedTaskSince = "corbel.dev/retried-task-since"
+    /// On the HostMachine that tries its previous OS image if need be: the `ImageFallback`, as JSON.
+    public static let imageFallback = "corbel.dev/image-fallback"
     /// On a control-plane HostMachine: its last `RenewalAttempt`, as JSON.
     public static let certificateRenewal = "corbel.dev/certificate-renewal"
     /// On a Machine: a MachineHealthCheck has marked it for replacement (Cluster API).

@@ -45,6 +45,7 @@ public struct ClusterPlan: Sendable, Hashable {
         json["findings"] = preflight?.json
         json["contentCheck"] = preflight?.content?.json
         json["contentCheck"]?["findings"] = nil
+        json["fallback"] = preflight?.fallback.map { .string($0) }
         json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }
         json["kubernetesEndOfLife"] = preflight?.endOfLife.map { .string($0.date) }
         json["forecast"] = (requestedForecast ?? pendingForecast)?.json
@@ -68,7 +69,8 @@ public struct ClusterPlan: Sendable, Hashable {
         let window = preflight?.window.map { "\nWhen:\n    \($0.text)\n" } ?? ""
         let checks = preflight?.content?.sentence.map { "\nChecks:\n    \($0)\n" } ?? ""
         let support = preflight?.endOfLife.map { "\nSupport:\n    \($0.sentence)\n" } ?? ""
-        let sections = [progress, plan.text, window, members, hasChanges ? support : "", checks]
+        let fallback = preflight?.fallback.map { "\nFallback:\n    \($0)\n" } ?? ""
+        let sections = [progress, plan.text, window, fallback, members, hasChanges ? support : "", checks]
         return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
     }

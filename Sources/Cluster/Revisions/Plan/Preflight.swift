@@ -14,6 +14,8 @@ public struct Preflight: Sendable, Hashable {
     public let content: ContentCheck?
     /// The end of life of the target's Kubernetes. It is not a finding, because it does not endanger the change.
     public let endOfLife: EndOfLife?
+    /// What the site does if the new OS image cannot reach the hub, as a sentence; `nil` if it does nothing.
+    public let fallback: String?
     /// Whether the change needs an approval. Joining hosts need none.
     let awaitsApproval: Bool
 
@@ -40,6 +42,11 @@ public struct Preflight: Sendable, Hashable {
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
+        let delay = cluster.updatePolicy.fallbackAfter
+        fallback =
+            impact == .repave && delay > .zero
+            ? "if no host reaches the hub with the new OS image for \(delay.goNotation), one control-plane host "
+                + "reboots once to try its previous image (spec.update.fallbackAfter)" : nil
         window = AwaitedWindow(
             before: impact ?? .noOp, changesSettings: awaitsApproval && !plan.diff.settings.isEmpty, in: cluster,
             after: updates, now: now)

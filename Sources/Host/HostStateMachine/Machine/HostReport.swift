@@ -16,6 +16,8 @@ public struct HostReport: Sendable, Hashable {
     /// For the EdgeHost: that the site's Kubernetes is down, and the progress of the latest repair.
     public var outage: HostOutage?
     public var repair: HostTaskStatus?
+    /// The digest of the booted image while the host reaches the hub; `nil` keeps the value in the status.
+    public var imageAtHub: String?
 
     /// The slots, as the API shows them.
     public var slotStatus: SlotStatus {
@@ -36,6 +38,7 @@ public struct HostReport: Sendable, Hashable {
         machine.epoch = fencingToken.epoch
         machine.leaseTransitions = fencingToken.leaseTransitions
         machine.bootID = bootID
+        if let imageAtHub { machine.imageAtHub = imageAtHub }
         if let certificates { machine.certificates = certificates }
     }
 }

@@ -40,7 +40,8 @@ extension HostStateMachine {
             return nil
         case .validating: return effectsOfValidation(progress)
         case .returning: return effectsOfReturning(progress)
-        case .settling where progress.reason == .hubUnreachable && progress.cause == .cluster:
+        case .settling
+        where progress.reason == .hubUnreachable && progress.cause == .cluster && !progress.task.parameters.isFallback:
             settleAfterUnreachableHub(progress)
             return nil
         case .settling:

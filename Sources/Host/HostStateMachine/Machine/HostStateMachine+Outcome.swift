@@ -214,7 +214,9 @@ extension HostStateMachine {
         case .settling: next.clock = ValidationClock(bootID: next.bootID, uptime: moment.uptime)
         default: next.clock = nil
         }
-        if step == .rebooting { next.awaitsHub = next.newSlot != nil && reachesHub }
+        if step == .rebooting {
+            next.awaitsHub = next.newSlot != nil && (reachesHub || next.task.parameters.isFallback)
+        }
         if step == .validating || step == .settling { health = HealthTracker() }
         set(next)
     }

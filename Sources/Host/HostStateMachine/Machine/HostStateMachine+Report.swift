@@ -46,7 +46,8 @@ extension HostStateMachine {
             task: status, running: runningState(world), booted: world.booted, committed: world.variables.committed,
             slots: world.slots, failedImages: record.failedImages, fencingToken: record.fencingToken,
             bootID: world.bootID,
-            certificates: certificates.reported, outage: reportedOutage(world), repair: repairStatus)
+            certificates: certificates.reported, outage: reportedOutage(world), repair: repairStatus,
+            imageAtHub: reachesHub ? world.slots[world.booted]?.digest : nil)
     }
 
     private func reportedOutage(_ world: World) -> HostOutage? {

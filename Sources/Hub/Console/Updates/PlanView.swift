@@ -14,6 +14,8 @@ struct PlanView {
     var window: String?
     var contentCheck: ContentCheck?
     var endOfLife: EndOfLife?
+    /// What the site does if the new OS image cannot reach the hub.
+    var fallback: String?
 
     private var isCreation: Bool { plan.fromRevision == nil && plan.layers.allSatisfy { $0.change == .added } }
 
@@ -28,6 +30,7 @@ struct PlanView {
         var notices = findings.map(Self.notice(of:)) + plan.warnings.map { HTML.notice($0.message, .warning) }
         notices += plan.irreversible.map { HTML.notice($0, .warning, title: "Cannot be undone") }
         if let downtime = plan.downtime { notices.append(HTML.notice(downtime, .warning, title: "Downtime")) }
+        if let fallback { notices.append(HTML.notice(fallback, .neutral, title: "Fallback")) }
         if let endOfLife { notices.append(HTML.notice(endOfLife.sentence, endOfLife.hasPassed ? .warning : .neutral)) }
         let effect = isCreation ? "The hosts join in the order below, and then the layers are installed." : plan.effect
         let checks: String? = contentCheck?.sentence.map { "\($0.prefix(1).uppercased())\($0.dropFirst())." }
@@ -119,6 +122,6 @@ extension PlanView {
         let preflight = planned.preflight
         self.init(
             plan: planned.plan.record, findings: preflight?.findings ?? [], window: preflight?.window?.text,
-            contentCheck: preflight?.content, endOfLife: preflight?.endOfLife)
+            contentCheck: preflight?.content, endOfLife: preflight?.endOfLife, fallback: preflight?.fallback)
     }
 }

@@ -59,7 +59,8 @@ struct UpdatePage: Page {
         let recorded = update.awaitsApproval ? ForecastRecord(of: update)?.findings ?? [] : []
         return PlanView(
             plan: update.plan, findings: review.preflight?.findings ?? recorded, window: window,
-            contentCheck: update.forecast?.contentCheck, endOfLife: review.preflight?.endOfLife)
+            contentCheck: update.forecast?.contentCheck, endOfLife: review.preflight?.endOfLife,
+            fallback: review.preflight?.fallback)
     }
 
     /// The maintenance window that the update waits for, or would wait for.

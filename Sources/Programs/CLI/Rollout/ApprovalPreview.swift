@@ -23,6 +23,7 @@ struct ApprovalPreview: Sendable {
         return [title] + layers + settings + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))
             + sentences("when", [ignoresWindows ? nil : preflight?.window?.text].compactMap(\.self))
+            + sentences("fallback", [preflight?.fallback].compactMap(\.self))
             + sentences("forecast", [ForecastText(update: update, after: preflight).sentence].compactMap(\.self))
             + findings
     }

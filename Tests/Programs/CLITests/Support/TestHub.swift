@@ -124,10 +124,11 @@ struct TestHub: Sendable {
             server: url, http: http, registry: RegistryClient(url: url, http: http), time: SystemClock())
     }
 
+    var registry: RegistryClient { RegistryClient(url: url, http: administrator) }
+
     /// Stores a blob in the default project, and returns its digest.
     func pushSystemImage() async throws -> String {
-        let registry = RegistryClient(url: url, http: administrator)
-        return try await registry.writeBlob([1], as: .systemImage, in: .content(of: "default")).digest.description
+        try await registry.writeBlob([1], as: .systemImage, in: .content(of: "default")).digest.description
     }
 
     /// Runs `corbel` in the hub's directory, where its kubeconfig is.

@@ -11,6 +11,11 @@ public struct UpdatePolicy: NestedObject {
         public let validateLimit = Field<Duration>(
             "validateLimit", "The hard limit up to which causes outside the host may extend that time: 1s to 168h.",
             default: Defaults.validateLimit)
+        public let fallbackAfter = Field<Duration>(
+            "fallbackAfter",
+            "How long a site waits before one host tries its previous OS image, if no host has reached the hub with "
+                + "the current one. If unset, 168h. 0s means never, for a site that is meant to be offline.",
+            ifAbsent: .seconds(7 * 86_400), .omitEmpty)
         public let ignoresProbes = Field<Bool>(
             "ignoreProbes", "Whether hosts are updated and removed regardless of the layers' `readyToProceed` probes.",
             .omitEmpty)
@@ -61,6 +66,7 @@ extension EdgeCluster {
     public var updateLimits: JSONValue? {
         var policy = self.updatePolicy
         policy.approval = .manual
+        policy.fallbackAfter = UpdatePolicy.fields.fallbackAfter.absentValue
         policy.approvedRevision = nil
         policy.approvedDowntime = nil
         policy.windows = []

@@ -32,6 +32,8 @@ public struct HostMachine: TypedResource, JSONView {
             "status.failedImages",
             "The digests of images that failed on this host. They are retried only at an operator's request.", .set,
             .count(0...10_000))
+        public let imageAtHub = Field<String?>(
+            "status.imageAtHub", "The digest of the OS image with which the host has last reached the hub by itself.")
         public let stageFailure = Field<String?>(
             "status.stageFailure", "Why a stage of this boot, or the last run of `reconcile`, has failed.")
         public let failingComponents = EdgeHost.fields.failingComponents

@@ -23,6 +23,9 @@ public struct TaskParameters: NestedObject {
         public let isRepair = Field<Bool>(
             "repair", "Updates: whether the hub has assigned the task, because Kubernetes is down at the site.",
             .omitEmpty)
+        public let isFallback = Field<Bool>(
+            "fallback", "Repave: whether the host tries its previous image, and keeps it only if it reaches the hub.",
+            .omitEmpty)
         public let ignoresSystemPods = Field<Bool>(
             "ignoreSystemPods", "Updates: whether the host counts as healthy while its system pods are not ready.",
             .omitEmpty)

@@ -1,0 +1,151 @@
+public import ControlLoop
+public import CorbelAPI
+import Disruption
+
+/// Gets a site back to its hub if the OS image that it was updated to, while its link was down, cannot reach the hub.
+///
+///     situation, first match                                  step
+///     the host is past its gate                               wait for it
+///     a host has reached the hub with the image that it runs  withdraw
+///     the image has been tried, or `fallbackAfter` is 0       nothing
+///     `fallbackAfter` has not passed                          record since when, and requeue
+///     no window is open, or the budget has no room            wait
+///     otherwise                                               drain one host, and let it boot its other slot
+///
+/// The host keeps its previous image only if that reaches the hub. It is a control-plane host, because those relay for
+/// their neighbours, so that the hub can then update all hosts to a corrected image.
+public struct ImageFallbackReconciler: Reconciler {
+    public let name = "image-fallback"
+    public var primary: GroupKind { Cluster.groupKind }
+    public var predicate: ChangePredicate { .spec }
+
+    private let term: LeadershipTerm
+
+    public init(term: LeadershipTerm) { self.term = term }
+
+    public var watches: [WatchedKind] {
+        [
+            Watching.cluster(of: HostMachine.self, wakes: primary) { host -> [String?] in
+                [host.imageAtHub, host.running?.osDigest, host.annotation(Annotation.imageFallback)]
+            },
+            Watching.cluster(of: EdgeCluster.self, wakes: primary) { $0.updatePolicy.json },
+        ]
+    }
+
+    public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
+        let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
+        guard let cluster = scope.cluster, !cluster.isDeleting, scope.hasWorkloadAPI else { return .done }
+        let hosts = scope.hostMachines.filter { $0.role == .controlPlane && $0.hasJoined && !$0.isDeleting }
+        let isCutOff = !hosts.contains { $0.imageAtHub == $0.running?.osDigest }
+        let marked = hosts.first { $0.annotation(Annotation.imageFallback) != nil }
+        guard let host = marked ?? (isCutOff ? hosts.first { $0.previousSystem != nil } : nil) else { return .done }
+        var decision = Decision()
+        // The other inputs change too often to watch them for something so rare.
+        decision.requeue(after: .seconds(host.hasFallbackTask ? 5 : 60))
+        let isWanted = isCutOff && scope.updatePolicy.fallbackAfter > .zero
+        if host.hasFallbackTask, !host.canTakeUpdateTask { return decision.outcome }
+        var state = ImageFallback(of: host, now: now)
+        var changed = host
+        if isWanted, !state.isTried, !scope.isPaused(cluster), let target = host.previousSystem,
+            now >= state.since + scope.updatePolicy.fallbackAfter, isAllowed(on: host, in: scope, now: now)
+        {
+            advance(&changed, to: target, &state, in: scope, now: now, &decision)
+        } else {
+            if host.hasFallbackTask { changed.task = nil }
+            state.drainStart = nil
+            if let node = scope.node(ofHost: host.hostName) { uncordon(node, author: name, &decision) }
+        }
+        // The mark goes last, since it is what brings this reconciler back to the cordon.
+        let keepsMark = isWanted || !decision.isEmpty
+        changed.annotations[Annotation.imageFallback] = keepsMark ? state.json.encodedText : nil
+        decision.update(changed, from: host)
+        return decision.outcome
+    }
+
+    private func isAllowed(on host: HostMachine, in scope: ClusterScope, now: Timestamp) -> Bool {
+        let windows = scope.edgeCluster?.maintenanceWindows
+        // The plan of the update has announced this restart together with its own.
+        let restart = PoolBudget.Operation.restart(update: host.key, allowsDowntime: true)
+        return host.canTakeUpdateTask && scope.activeUpdate == nil && scope.maintenance(of: host) == nil
+            && windows?.opening(at: now, lasting: scope.validateLimit) ?? now == now
+            && scope.controlPlaneBudget(now: now).verdict(on: restart, of: host.hostName).wait == nil
+            && (host.hasFallbackTask || ProbeGate(scope).wait(before: host.hostName, now: now) == nil)
+    }
+
+    private func advance(
+        _ host: inout HostMachine, to target: HostState, _ state: inout ImageFallback, in scope: ClusterScope,
+        now: Timestamp, _ decision: inout Decision
+    ) {
+        guard host.hasFallbackTask else {
+            if host.task?.parameters.isFallback == true, host.task?.id == state.taskID {
+                state.isTried = true
+                return
+            }
+            host.task = HostTask(
+                id: state.taskID, type: .repave, target: target, gate: .prepare, epoch: scope.epoch,
+                leaseTransitions: term.transitions, validateTimeout: scope.updatePolicy.validateTimeout,
+                validateLimit: scope.validateLimit, parameters: TaskParameters { $0.isFallback = true })
+            return
+        }
+        guard host.currentTaskStatus?.phase == .prepared else { return }
+        // The pods of the only node have nowhere to go.
+        if let node = scope.node(ofHost: host.hostName), scope.hostMachines.count > 1 {
+            let start = state.drainStart ?? now
+            state.drainStart = start
+            guard case .drained = NodeDrain(of: node, in: scope.snapshot, author: name, since: start).advance(&decision)
+            else {
+                let timeout = scope.updatePolicy.drainTimeout
+                // The next attempt comes after another `fallbackAfter`.
+                if timeout > .zero, now - start >= timeout { state.since = now }
+                return
+            }
+        }
+        host.task?.gate = .proceed
+        host.task?.leaseTransitions = term.transitions
+        state.isTried = true
+    }
+}
+
+/// The state of the fallback from one OS image. It survives a change of the site's leader.
+private struct ImageFallback {
+    let image: String
+    /// When the site has noticed that no host reaches the hub with the image.
+    var since: Timestamp
+    var drainStart: Timestamp?
+    var isTried: Bool
+
+    init(of host: HostMachine, now: Timestamp) {
+        let stored = host.annotation(Annotation.imageFallback).flatMap { try? JSONValue(parsing: Array($0.utf8)) }
+        image = host.running?.osDigest ?? ""
+        let own = stored?["image"]?.stringValue == image ? stored : nil
+        since = Timestamp(rfc3339: own?["since"]?.stringValue ?? "") ?? now
+        drainStart = Timestamp(rfc3339: own?["drainStart"]?.stringValue ?? "")
+        isTried = own?["tried"] == true
+    }
+
+    var taskID: String { "fallback-\(since.microseconds / 1_000_000)" }
+
+    var json: JSONValue {
+        var json: JSONValue = ["image": .string(image), "since": .string(since.rfc3339), "tried": .bool(isTried)]
+        json["drainStart"] = drainStart.map { .string($0.rfc3339) }
+        return json
+    }
+}
+
+extension HostMachine {
+    /// Whether the host has a fallback to prepare or to run.
+    fileprivate var hasFallbackTask: Bool { self.task?.parameters.isFallback == true && !isIdle }
+
+    /// What the host runs, but with the image in its other slot; `nil` unless it has last reached the hub with that.
+    fileprivate var previousSystem: HostState? {
+        guard var state = self.running, let slots = self.slots, let other = slots.booted == .a ? slots.b : slots.a,
+            other.state == .complete, other.digest == self.imageAtHub, other.digest != state.osDigest,
+            !self.failedImages.contains(other.digest)
+        else { return nil }
+        state.osImage = "\(state.osImage.prefix { $0 != "@" })@\(other.digest)"
+        state.osDigest = other.digest
+        state.osVersion = other.version
+        state.arm64OSImage = nil
+        return state
+    }
+}

@@ -1,0 +1,38 @@
+"""An OS image that cannot reach the hub is committed while the hub is down. The site returns to its previous image."""
+
+import json
+
+import checks
+from lab import systems
+from lab.lab import FIRST_VERSION, control_plane
+from scenario import PROVISIONING, Scenario
+
+IS_SMALL = True
+ISOLATED = {"version": "1.3.0", "isolated": True}
+SYSTEMS = [ISOLATED]
+
+
+def run(test: Scenario):
+    hosts = [host] = test.start_hosts(1)
+    test.create_cluster([control_plane(hosts)], update={"fallbackAfter": "30s", "validateTimeout": "2m"})
+    system = systems.system(**ISOLATED)
+    update = test.propose(test.lab.system_change(system))
+    plan = json.loads(test.lab.hub.attempt("plan", "-o", "json").stdout)["clusters"][0]
+    test.check("the plan announces the fallback", "for 30s" in plan.get("fallback", ""), plan.get("fallback"))
+
+    test.approve(update, "--downtime")
+    test.expect("the host writes the image", lambda: (has_slot_b(test, host), ""), PROVISIONING)
+    test.lab.hub.kill()
+    test.expect_system(hosts, system, "B")
+    test.lab.hub.start()
+
+    test.say("the hub is back, but the new image does not reach it")
+    test.expect_system(hosts, systems.system(FIRST_VERSION), "A")
+    test.expect_phase(update)
+    test.expect("the hub says why", lambda: ("does not reach the hub" in json.dumps(test.lab.cluster()["status"]), ""))
+    test.check("the host has rebooted twice", checks.slots(host) == "ABA", checks.slots(host))
+    checks.expect_web(test, hosts)
+
+
+def has_slot_b(test: Scenario, host) -> bool:
+    return "b" in test.host_machines()[host.name]["status"]["slots"]
