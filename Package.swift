@@ -175,11 +175,17 @@ let package = Package(
             settings: optimised),
         module("Cluster/ObjectChecks", ["CorbelAPI", "APIMachinery", "Revisions"]),
         module(
+            "Cluster/Operations",
+            [
+                "CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "ControlLoop", "ControllerRuntime", "KubeClient",
+                "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "Snapshots", "ClusterControllers",
+                "HubSync", "Planning", "Reports", "Revisions",
+            ]),
+        module(
             "Cluster/Planning",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "ControlLoop", "ControllerRuntime",
-                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers",
-                "Disruption", "EdgeClusterController", "HubSync", "Profiles", "Reports", "Revisions", "Snapshots",
+                "CorbelAPI", "Digests", "Effects", "YAML", "APIMachinery", "ResourceClient", "ContentStore", "OCI",
+                "ClusterControllers", "Disruption", "EdgeClusterController", "Profiles", "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
@@ -198,21 +204,58 @@ let package = Package(
 
         module("Host/AgentRuntime", ["CorbelAPI", "Effects", logging]),
         module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
+        module(
+            "Host/CloudConfigRunner",
+            ["CorbelAPI", "Digests", "Effects", "CloudConfig", "HostDisk", "HostStateMachine", "HostStorage", logging]),
+        module(
+            "Host/ContentDistribution",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIServer", "HTTPServer", "ResourceClient", "ContentStore",
+                "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
+                "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
+                logging,
+            ]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
         module(
             "Host/HostAgent",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "WebUI", "Bundles", "ContentStore",
-                "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Disruption",
-                "HubSync", "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine",
-                "LocalUI",
-                "AgentRuntime", "Providers", "Provisioning", logging,
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "KubeClient",
+                "ResourceClient", "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "Snapshots",
+                "ClusterControllers", "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig",
+                "CloudConfigRunner", "ContentDistribution", "Datastores", "Distributions", "HostBackups",
+                "HostInstaller", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs", "LocalUI",
+                "SiteServices", logging,
+            ]),
+        module(
+            "Host/HostBackups",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "ResourceClient", "ContentStore", "OCI",
+                "RegistryClient", "Snapshots", "ClusterControllers", "Disruption", "Revisions", "AgentRuntime",
+                "Datastores", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
+                logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
+        module(
+            "Host/HostInstaller",
+            [
+                "CorbelAPI", "Effects", "Bundles", "OCI", "Registry", "CloudConfig", "CloudConfigRunner",
+                "ContentDistribution", "HostDisk", "HostStorage", "LocalHubs", "LocalUI", logging,
+            ]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
         module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
+        module(
+            "Host/HostStorage",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "Disruption", "CloudConfig", "Datastores",
+                "Distributions", "HostDisk", "HostStateMachine", "LocalUI", logging,
+            ]),
+        module(
+            "Host/HubConnection",
+            [
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "KubeClient", "ResourceClient", "Snapshots",
+                "HubSync", "AgentRuntime", "HostStateMachine", "HostStorage", logging,
+            ]),
         module(
             "Host/ImageBuilder",
             [
@@ -249,6 +292,21 @@ let package = Package(
                 .embedInCode("Assets/resolved.conf"),
             ]),
         module(
+            "Host/LocalHubs",
+            [
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIServer", "KubeClient", "ResourceClient", "WebUI",
+                "Bundles", "Disruption", "HubSync", "AgentRuntime", "CloudConfig", "Distributions", "HostDisk",
+                "HostStateMachine", "HostStorage", "HubConnection", "LocalUI", logging,
+            ]),
+        module(
+            "Host/SiteServices",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
+                "HTTPServer", "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Providers",
+                "Provisioning", "Revisions", "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage",
+                "HubConnection", logging,
+            ]),
+        module(
             "Host/LocalUI",
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "APIMachinery", "APIServer", "HTTPServer", "WebUI",
@@ -263,8 +321,8 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "WebUI", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
-                "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts",
-                "Administration", "Audit", "Diagnostics", "HostRegistration", "Workers",
+                "Workers", "ClusterControllers", "Operations", "Planning", "Profiles", "Reports", "Revisions",
+                "CloudConfig", "Accounts", "Administration", "Audit", "Diagnostics", "HostRegistration",
             ],
             resources: [
                 .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
@@ -279,6 +337,13 @@ let package = Package(
                 "Administration", "HostRegistration",
             ]),
         module(
+            "Hub/Forecasts",
+            [
+                "CorbelAPI", "Effects", "APIMachinery", "ControllerRuntime", "ResourceClient", "ContentStore",
+                "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts", "ObjectChecks", "Planning", "Revisions",
+                "HostRegistration", logging,
+            ]),
+        module(
             "Hub/HostRegistration",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
@@ -288,13 +353,28 @@ let package = Package(
             "Hub/Hub",
             [
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
-                "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm", "OCI", "Packs",
-                "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "FleetRollouts",
-                "HubSync", "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder",
-                "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", "Providers",
-                "ImageFormat", "Provisioning", "Workers", "Bundles", logging,
+                "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "ResourceClient",
+                "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore", "Helm", "OCI", "Packs",
+                "Registry", "Snapshots", "Workers", "Alerts", "ClusterControllers", "EdgeClusterController",
+                "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers", "Provisioning",
+                "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit", "Console", "Forecasts",
+                "HostRegistration", "HubRegistry", "HubStorage", "Identity", "Notifications", logging,
             ]),
+        module(
+            "Hub/HubRegistry",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ResourceClient", "Bundles", "ContentStore",
+                "OCI", "Registry", "ClusterControllers", "Revisions", "Administration", "HostRegistration", logging,
+            ]),
+        module(
+            "Hub/HubStorage",
+            [
+                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIServer",
+                "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite",
+                "ContentStore", "OCI", "Registry", "Workers", "HubSync", "Accounts", "Administration", "Console",
+                logging,
+            ]),
+        module("Hub/Notifications", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "Alerts", logging]),
         module(
             "Hub/Identity",
             [
@@ -315,10 +395,10 @@ let package = Package(
             [
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
-                "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Planning", "Profiles", "Reports",
-                "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder", "Accounts", "Administration",
-                "Audit", "Diagnostics", "HostRegistration", "Hub", "Identity", "SimulationRunner", "Simulator",
-                "Kubeconfig", "Workers", argumentParser, logging,
+                "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "Operations", "Planning",
+                "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder",
+                "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts", "HostRegistration", "Hub",
+                "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -327,8 +407,8 @@ let package = Package(
         program(
             "Programs/corbel-agent",
             [
-                "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "CloudConfig", "HostAgent", "HostLinux",
-                logging,
+                "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "CloudConfig", "CloudConfigRunner",
+                "HostAgent", "HostInstaller", "HostLinux", "HostStorage", "LocalHubs", logging,
             ]),
 
         support("Support/ClientConformance", ["CorbelAPI", "APIMachinery", "ResourceClient"]),
@@ -445,7 +525,8 @@ let package = Package(
                 "TestKubernetes", "TestSupport",
             ]),
         tests(
-            "Cluster/PlanningTests", ["CorbelAPI", "Effects", "YAML", "Planning", "Profiles", "Reports", "Revisions"]),
+            "Cluster/PlanningTests",
+            ["CorbelAPI", "Effects", "YAML", "Operations", "Planning", "Profiles", "Reports", "Revisions"]),
         tests(
             "Cluster/ProfilesTests",
             ["CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Revisions", "HostStateMachine", "TestSupport"]),
@@ -467,11 +548,12 @@ let package = Package(
             "Host/HostAgentTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "Bundles", "WebUI",
-                "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
-                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
-                "HostStateMachine", "LocalUI", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
-                "AgentRuntime", "Disruption", "Snapshots", logging,
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "WebUI", "Bundles",
+                "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers",
+                "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig", "CloudConfigRunner",
+                "ContentDistribution", "Datastores", "Distributions", "HostAgent", "HostBackups", "HostDisk",
+                "HostInstaller", "HostLinux", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs",
+                "LocalUI", "SiteServices", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
             ]),
         tests("Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
@@ -502,17 +584,18 @@ let package = Package(
             "Hub/HostRegistrationTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "HubSync", "Revisions", "HostAgent", "HostRegistration",
-                "AgentRuntime", "TestKubernetes", "TestSupport", logging,
+                "ResourceClient", "ResourceStore", "HubSync", "Revisions", "AgentRuntime", "HostAgent", "HostStorage",
+                "HubConnection", "HostRegistration", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Hub/HubTests",
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
-                "Packs", "Registry", "RegistryClient", "Snapshots", "EdgeClusterController", "Revisions", "Accounts",
-                "Administration", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes",
-                "Providers", "Provisioning", "TestSupport", "Workers", "ClusterControllers", logging,
+                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers",
+                "EdgeClusterController", "Providers", "Provisioning", "Revisions", "Accounts", "Administration",
+                "Audit", "Forecasts", "HostRegistration", "Hub", "HubRegistry", "HubStorage", "corbel",
+                "ClientConformance", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Hub/IdentityTests",
@@ -533,9 +616,9 @@ let package = Package(
             "Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "RegistryClient",
-                "ClusterControllers", "HubSync", "Planning", "Reports", "Revisions", "Hub", "CLI", "Kubeconfig",
-                "TestSupport", "Snapshots", argumentParser, logging,
+                "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "RegistryClient", "Snapshots",
+                "ClusterControllers", "HubSync", "Operations", "Planning", "Reports", "Revisions", "Forecasts", "Hub",
+                "HubStorage", "CLI", "Kubeconfig", "TestKubernetes", "TestSupport", argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",

@@ -78,14 +78,17 @@ extension Layering {
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Alerts"), pure("FleetRollouts"), pure("Profiles"),
             pure("ObjectChecks"), pure("Reports"), pure("Revisions"),
-            shell("Planning"), shell("Providers"), shell("Provisioning"),
+            shell("Operations"), shell("Planning"), shell("Providers"), shell("Provisioning"),
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
             shell("AgentRuntime"), shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"),
-            shell("ImageBuilder"), shell("LocalUI"),
+            shell("ImageBuilder"), shell("LocalUI"), shell("HostStorage"), shell("HubConnection"),
+            shell("SiteServices"),
+            shell("ContentDistribution"), shell("HostBackups"), shell("CloudConfigRunner"), shell("LocalHubs"),
+            shell("HostInstaller"),
 
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
-            shell("Diagnostics"),
+            shell("Diagnostics"), shell("Forecasts"), shell("HubRegistry"), shell("HubStorage"), shell("Notifications"),
             shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
 
             pure("Simulator"),

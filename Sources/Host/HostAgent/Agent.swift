@@ -3,7 +3,11 @@ import CloudConfig
 import CorbelAPI
 public import Effects
 import HostStateMachine
+public import HostStorage
+import HubConnection
+import LocalHubs
 public import Logging
+import SiteServices
 
 /// The host agent: registers the host, runs its tasks, and reports its state and health.
 ///

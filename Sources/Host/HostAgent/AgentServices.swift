@@ -1,12 +1,20 @@
 import APIServer
 import AgentRuntime
+import CloudConfigRunner
 import ClusterControllers
+import ContentDistribution
 import CorbelAPI
 import Effects
+import HostBackups
+import HostInstaller
 import HostStateMachine
+import HostStorage
+import HubConnection
+import LocalHubs
 import Logging
 import Registry
 import ResourceClient
+import SiteServices
 
 /// Assembles the components of a registered agent.
 struct AgentServices: Sendable {

@@ -1,7 +1,9 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 import Logging
+import SiteServices
 
 /// Drives `HostStateMachine`: passes it events, and performs its actions, one batch at a time.
 ///

@@ -2,6 +2,7 @@ import CorbelAPI
 import Datastores
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// Reads the state of the host when the agent starts.
 struct HostFactsReader: Sendable {

@@ -2,6 +2,7 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// The agent's side of the supervision of a trial by the system's first program, `init`. That restarts a machine on
 /// trial unless the agent shows that it runs, and leaves a note on how far the boot got.

@@ -1,5 +1,6 @@
 import Effects
 import HostStateMachine
+public import HostStorage
 public import Logging
 
 /// Ends a trial in which the agent cannot start, and so can neither commit the slot nor roll back.

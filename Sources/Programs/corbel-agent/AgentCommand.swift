@@ -1,6 +1,6 @@
 import CloudConfig
+import CloudConfigRunner
 import Daemon
-import HostAgent
 
 /// The parsed command line. The agent does not link ArgumentParser, which depends on Foundation.
 enum AgentCommand: Sendable, Hashable {

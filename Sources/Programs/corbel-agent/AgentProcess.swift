@@ -5,6 +5,8 @@ import EffectsLinux
 import Glibc
 import HostAgent
 import HostLinux
+import HostStorage
+import LocalHubs
 import Logging
 import Networking
 

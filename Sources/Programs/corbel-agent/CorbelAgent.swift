@@ -1,10 +1,12 @@
 import CloudConfig
+import CloudConfigRunner
 import CorbelAPI
 import Daemon
 import Effects
 import EffectsLinux
 import Glibc
 import HostAgent
+import HostInstaller
 import HostLinux
 import Logging
 import Networking

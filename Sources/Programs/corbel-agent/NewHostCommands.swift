@@ -2,7 +2,7 @@ import CloudConfig
 import Daemon
 import EffectsLinux
 import Glibc
-import HostAgent
+import HostInstaller
 import Logging
 
 /// The steps that make a machine a host, with the effects of Linux.

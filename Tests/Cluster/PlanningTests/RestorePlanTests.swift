@@ -1,4 +1,5 @@
 import CorbelAPI
+import Operations
 import Planning
 import Reports
 import Testing

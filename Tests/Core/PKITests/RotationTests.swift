@@ -6,14 +6,16 @@ import Testing
 
 @Suite("Replacing CAs and keys")
 struct RotationTests {
-    private let (now, random) = (SystemClock().now, SystemRandom())
+    private let now = SystemClock().now
+    private let random = SystemRandom()
 
     @Test("A client that trusts only one of two CAs accepts a server of the other, by its cross-signed CA")
     func crossSignsBothWays() async throws {
         try await OpenSSL.with { openssl in
             let usage = "-addext keyUsage=critical,digitalSignature,keyCertSign"
             _ = try await openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=first \(usage) -keyout a.key -out a.crt")
-            let old = try await CertificateAuthority(certificate: openssl.read("a.crt"), privateKey: openssl.read("a.key"))
+            let old = try await CertificateAuthority(
+                certificate: openssl.read("a.crt"), privateKey: openssl.read("a.key"))
             let new = try old.successor(commonName: "second", now: now, random: random)
             try await openssl.write(new.certificate, to: "b.crt")
             #expect(try await openssl("x509 -in b.crt -noout -text").contains("(2048 bit)"))

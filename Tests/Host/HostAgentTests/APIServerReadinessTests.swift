@@ -1,10 +1,11 @@
 import CorbelAPI
 import Effects
+import HubConnection
 import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("The API servers that the balancer uses", .timeLimit(.minutes(1)))
 struct APIServerReadinessTests {

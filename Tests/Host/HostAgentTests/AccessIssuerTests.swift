@@ -8,7 +8,7 @@ import TestKubernetes
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 /// The issuer acts as a control-plane host at the hub and as an administrator at the site. It deletes the
 /// site's copies of all requests that it does not know, so the tests run one at a time.

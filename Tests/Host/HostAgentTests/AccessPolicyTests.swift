@@ -2,7 +2,7 @@ import CorbelAPI
 import PKI
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Access to a site through the hub")
 struct AccessPolicyTests {

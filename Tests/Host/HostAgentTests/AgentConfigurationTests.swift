@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostAgent
+import HostStorage
 import Testing
 
 @Suite("The agent's configuration")

@@ -5,7 +5,8 @@ import PKI
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostStorage
+@testable import LocalHubs
 
 @Suite("A host whose cluster has moved")
 struct AssignedHubTests {

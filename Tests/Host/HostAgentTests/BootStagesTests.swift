@@ -6,7 +6,7 @@ import HostStateMachine
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import CloudConfigRunner
 
 /// Runs the agent's side together with the script that reads its files at boot.
 @Suite("The stages of a boot")

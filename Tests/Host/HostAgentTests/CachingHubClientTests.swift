@@ -7,7 +7,7 @@ import ResourceClient
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HubConnection
 
 @Suite("A host's cache of the hub", .timeLimit(.minutes(1)))
 struct CachingHubClientTests {

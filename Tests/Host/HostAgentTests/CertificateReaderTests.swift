@@ -8,6 +8,7 @@ import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HostStorage
 
 @Suite("Kubernetes certificates on a host", .timeLimit(.minutes(1)))
 struct CertificateReaderTests {

@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HubConnection
+@testable import LocalHubs
 
 @Suite struct ClockControllerTests {
     private static let hubTime = ManualClock.start + .seconds(400 * 86_400)

@@ -6,7 +6,7 @@ import Logging
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import CloudConfigRunner
 
 @Suite("The steps of cloud-config documents, with real programs")
 struct CloudConfigStepTests {

@@ -1,12 +1,13 @@
 import CorbelAPI
 import Effects
+import HostStorage
 import LocalUI
 import PKI
 import TestSupport
 import Testing
 import WebUI
 
-@testable import HostAgent
+@testable import LocalHubs
 
 @Suite struct ConnectivityCheckTests {
     private func check(failing step: String, ca: String = "CA") throws -> ConnectivityCheck {

@@ -8,7 +8,8 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import ContentDistribution
+@testable import HostInstaller
 
 @Suite("The content of a site", .timeLimit(.minutes(2)))
 struct ContentCacheTests {

@@ -12,7 +12,7 @@ import Registry
 import Synchronization
 import TestSupport
 
-@testable import HostAgent
+@testable import ContentDistribution
 
 /// A hub's registry that records the blobs that it sends, and that can fail.
 final class RecordingHub: ContentSource {

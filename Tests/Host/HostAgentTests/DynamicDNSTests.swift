@@ -2,12 +2,13 @@ import APIServer
 import CorbelAPI
 import Effects
 import EffectsLinux
+import HostStorage
 import ResourceClient
 import ResourceStore
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 /// BIND on the loopback interface, with a zone in which one key may update one name.
 private struct NameServer {

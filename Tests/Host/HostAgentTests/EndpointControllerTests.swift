@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import SiteServices
 
 @Suite("The site's endpoint", .timeLimit(.minutes(1)))
 struct EndpointControllerTests {

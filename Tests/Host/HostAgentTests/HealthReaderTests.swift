@@ -2,10 +2,12 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 import KubeClient
+import SiteServices
 import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HostStorage
 
 @Suite("Health of a host", .timeLimit(.minutes(1)))
 struct HealthReaderTests {

@@ -2,6 +2,8 @@ import APIServer
 import CorbelAPI
 import Effects
 import EffectsLinux
+import HostStorage
+import HubConnection
 import KubeClient
 import Logging
 import PKI
@@ -10,7 +12,7 @@ import TestKubernetes
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 /// The enclosing suite deletes the site's CertificateSigningRequests, so these tests take turns with its own.
 extension AccessIssuerTests {

@@ -4,6 +4,7 @@ import HostStateMachine
 import Testing
 
 @testable import HostAgent
+@testable import HostStorage
 
 @Suite("What the agent finds when it starts")
 struct HostFactsReaderTests {

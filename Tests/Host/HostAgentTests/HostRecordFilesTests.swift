@@ -4,7 +4,7 @@ import HostStateMachine
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostStorage
 
 @Suite("Files that a host keeps on its disk")
 struct HostRecordFilesTests {

@@ -3,7 +3,7 @@ import PKI
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostStorage
 
 @Suite("A host's registration on its disk")
 struct HostRegistrationRecordTests {

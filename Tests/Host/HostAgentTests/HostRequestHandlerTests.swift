@@ -3,11 +3,14 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import SiteServices
 
 @Suite("Users' requests to a host, on the host", .timeLimit(.minutes(1)))
 struct HostRequestHandlerTests {

@@ -1,12 +1,14 @@
 import CorbelAPI
 import Effects
+import HostStorage
 import Logging
 import PKI
 import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HubConnection
+@testable import SiteServices
 
 @Suite("Link to the hub", .timeLimit(.minutes(1)))
 struct HubLinkTests {

@@ -4,11 +4,12 @@ import Effects
 import HostStateMachine
 import HubSync
 import ResourceClient
+import SiteServices
 import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HubConnection
 
 @Suite("A host's session", .timeLimit(.minutes(1)))
 struct HubSessionTests {

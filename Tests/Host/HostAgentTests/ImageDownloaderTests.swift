@@ -9,6 +9,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import ContentDistribution
 @testable import HostAgent
 
 @Suite("Operating system images", .timeLimit(.minutes(2)))

@@ -1,5 +1,6 @@
 import Effects
 import HostStateMachine
+import HostStorage
 import Synchronization
 import TestSupport
 import Testing

@@ -4,6 +4,7 @@ import Effects
 import EffectsLinux
 import HostLinux
 import HostStateMachine
+import HostStorage
 import ImageFormat
 import OCI
 import PKI

@@ -6,7 +6,8 @@ import Logging
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostInstaller
+@testable import HostStorage
 
 @Suite("Installing a host")
 struct InstallTests {

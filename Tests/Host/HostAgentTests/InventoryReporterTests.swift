@@ -2,12 +2,14 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HubConnection
 import PKI
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HostStorage
 
 @Suite("Inventory reports to the hub", .timeLimit(.minutes(1)))
 struct InventoryReporterTests {

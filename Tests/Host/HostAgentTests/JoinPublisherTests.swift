@@ -5,7 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Credentials for joining hosts", .timeLimit(.minutes(1)))
 struct JoinPublisherTests {

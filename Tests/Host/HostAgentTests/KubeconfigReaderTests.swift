@@ -1,11 +1,12 @@
 import CorbelAPI
 import Effects
+import HostStorage
 import KubeClient
 import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Kubeconfigs on a host")
 struct KubeconfigReaderTests {

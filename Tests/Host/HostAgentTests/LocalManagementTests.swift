@@ -3,6 +3,7 @@ import Bundles
 import CorbelAPI
 import Effects
 import EffectsLinux
+import HostStorage
 import HubSync
 import LocalUI
 import PKI
@@ -10,7 +11,7 @@ import Registry
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import LocalHubs
 
 struct LocalManagementTests {
     private func start(_ host: TestHost) -> LocalManagement {

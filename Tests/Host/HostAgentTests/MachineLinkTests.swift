@@ -6,7 +6,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Reports of a host to its HostMachine", .timeLimit(.minutes(1)))
 struct MachineLinkTests {

@@ -5,7 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Search for a host's own machine", .timeLimit(.minutes(1)))
 final class MachineSearchTests: Sendable {

@@ -1,14 +1,15 @@
 import APIMachinery
 import CorbelAPI
 import Effects
+import HubConnection
 import HubSync
 import KubeClient
 import TestKubernetes
 import TestSupport
 import Testing
 
-@testable import HostAgent
 @testable import Simulator
+@testable import SiteServices
 
 @Suite("Import of a pivot into kube-apiserver", .timeLimit(.minutes(3)))
 struct PivotImportSiteTests {

@@ -9,7 +9,8 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HubConnection
+@testable import SiteServices
 
 @Suite("Pivot importer", .timeLimit(.minutes(1)))
 struct PivotImporterTests {

@@ -6,7 +6,8 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostStorage
+@testable import HubConnection
 
 @Suite("Files with a last good copy", .timeLimit(.minutes(1)))
 struct RecoverableFileTests {

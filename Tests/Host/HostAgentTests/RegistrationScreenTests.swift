@@ -1,11 +1,13 @@
 import CorbelAPI
 import Effects
 import EffectsLinux
+import HostStorage
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HubConnection
 
 @Suite("The screen of a host that has not registered", .timeLimit(.minutes(1)))
 struct RegistrationScreenTests {

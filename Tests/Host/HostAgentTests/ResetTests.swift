@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import SiteServices
 import TestSupport
 import Testing
 

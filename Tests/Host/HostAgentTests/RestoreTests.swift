@@ -12,7 +12,9 @@ import TestSupport
 import Testing
 
 @testable import Distributions
-@testable import HostAgent
+@testable import HostBackups
+@testable import HostStorage
+@testable import SiteServices
 
 @Suite("Restores and drills with a real etcd", .timeLimit(.minutes(3)))
 struct RestoreTests {

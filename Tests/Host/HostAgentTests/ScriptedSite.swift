@@ -3,7 +3,7 @@ import Effects
 import Synchronization
 import TestSupport
 
-@testable import HostAgent
+@testable import SiteServices
 
 /// The responses of a site that has a cluster with an endpoint, and the lease of its leaders.
 final class ScriptedSite: Sendable {

@@ -1,3 +1,4 @@
+import CloudConfigRunner
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -9,6 +10,7 @@ import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import HostStorage
 
 @Suite("Settings of a host")
 struct SettingsReaderTests {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import SiteServices
 import TestSupport
 import Testing
 

@@ -1,11 +1,13 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import HostAgent
+@testable import SiteServices
 
 @Suite("The handover of a site's leader", .timeLimit(.minutes(1)))
 struct SiteHandoverTests {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import HostStorage
 import TestSupport
 import Testing
 

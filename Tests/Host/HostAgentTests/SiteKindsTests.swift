@@ -8,7 +8,7 @@ import TestKubernetes
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Preparation of a site's API server for a cluster's objects", .serialized, .timeLimit(.minutes(3)))
 struct SiteKindsTests {

@@ -4,7 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("The site's leader", .timeLimit(.minutes(1)))
 struct SiteLeaderTests {

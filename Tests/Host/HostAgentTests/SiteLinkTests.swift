@@ -8,7 +8,8 @@ import Revisions
 import Synchronization
 import Testing
 
-@testable import HostAgent
+@testable import HubConnection
+@testable import SiteServices
 
 /// A hub of the next release, a site of this one, and a control-plane host that links them.
 @Suite("Link between a site and its hub", .timeLimit(.minutes(3)))

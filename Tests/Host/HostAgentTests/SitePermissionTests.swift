@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 
 @testable import ClusterControllers
-@testable import HostAgent
+@testable import SiteServices
 
 @Suite("Permissions at a site, as kube-apiserver enforces them", .timeLimit(.minutes(3)))
 struct SitePermissionTests {

@@ -1,13 +1,15 @@
 import CorbelAPI
 import Effects
 import EffectsLinux
+import HubConnection
 import PKI
 import Snapshots
 import Synchronization
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostBackups
+@testable import HostStorage
 
 @Suite("A host's archives of etcd snapshots")
 struct SnapshotCopierTests {

@@ -1,11 +1,12 @@
 import CloudConfig
 import CorbelAPI
 import Effects
+import HostAgent
 import HostStateMachine
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import CloudConfigRunner
 
 @Suite("When a host runs its stages")
 struct StageOccasionsTests {

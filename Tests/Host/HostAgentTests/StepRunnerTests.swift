@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 import KubeClient
 import Logging
 import TestSupport

@@ -8,7 +8,7 @@ import ResourceClient
 import TestKubernetes
 import TestSupport
 
-@testable import HostAgent
+@testable import SiteServices
 
 extension TestControlPlane {
     /// The shared control plane, once it serves Corbel's kinds.

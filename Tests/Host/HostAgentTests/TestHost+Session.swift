@@ -4,7 +4,7 @@ import Effects
 import HubSync
 import TestSupport
 
-@testable import HostAgent
+@testable import HubConnection
 
 extension TestHost {
     static let key = EdgeHost.key(namespace: "default", name: name)

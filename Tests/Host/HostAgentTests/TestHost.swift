@@ -11,7 +11,11 @@ import RegistryClient
 import Synchronization
 import TestSupport
 
+@testable import ContentDistribution
 @testable import HostAgent
+@testable import HostStorage
+@testable import HubConnection
+@testable import SiteServices
 
 /// A host whose effects are scripted by a test.
 struct TestHost {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 import Testing
 
 @testable import HostAgent

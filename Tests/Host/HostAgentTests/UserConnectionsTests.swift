@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import HubConnection
 import Synchronization
 import TestSupport
 import Testing

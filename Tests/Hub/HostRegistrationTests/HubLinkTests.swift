@@ -11,7 +11,8 @@ import ResourceClient
 import TestSupport
 import Testing
 
-@testable import HostAgent
+@testable import HostStorage
+@testable import HubConnection
 
 /// The agent's side of registration, against the hub's.
 @Suite("A host's link to its hub", .timeLimit(.minutes(1)))

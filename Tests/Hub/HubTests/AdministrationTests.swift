@@ -11,6 +11,7 @@ import TestSupport
 import Testing
 
 @testable import Hub
+@testable import HubStorage
 
 @Suite("Administration of a hub", .timeLimit(.minutes(3)))
 struct AdministrationTests {
@@ -119,7 +120,7 @@ struct AdministrationTests {
             let directory = DataDirectory(
                 path: root + "/data", files: files, random: SystemRandom(), time: SystemClock())
             try await directory.prepare()
-            _ = try await (ServingKeys(in: directory), directory.ensureRecoveryKey())
+            _ = try await (ServingKeys(in: directory, store: MemoryStore()), directory.ensureRecoveryKey())
             let store = try SQLiteStore(directory: directory.path)
             defer { try? store.close() }
             var configuration = HubConfiguration(dataDirectory: directory.path, host: "", port: 0, version: "1")

@@ -4,7 +4,7 @@ import EffectsLinux
 import TestSupport
 import Testing
 
-@testable import Hub
+@testable import HubStorage
 
 @Suite("The data directory", .timeLimit(.minutes(2)))
 struct DataDirectoryTests {

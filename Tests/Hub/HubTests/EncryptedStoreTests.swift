@@ -3,7 +3,7 @@ import PKI
 import ResourceStore
 import Testing
 
-@testable import Hub
+@testable import HubStorage
 
 @Suite("Encryption at rest")
 struct EncryptedStoreTests {

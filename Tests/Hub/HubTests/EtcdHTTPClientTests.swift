@@ -7,7 +7,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import Hub
+@testable import HubStorage
 
 @Suite("The certificate for etcd", .timeLimit(.minutes(5)))
 struct EtcdHTTPClientTests {

@@ -16,6 +16,7 @@ import TestSupport
 import Testing
 
 @testable import Hub
+@testable import HubRegistry
 
 @Suite("Etcd snapshots at the hub")
 struct EtcdSnapshotTests {

@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import Hub
+@testable import HubStorage
 
 @Suite("Fleet metrics", .timeLimit(.minutes(1)))
 struct FleetMetricsTests {

@@ -2,7 +2,7 @@ import CorbelAPI
 import Revisions
 import Testing
 
-@testable import Hub
+@testable import Forecasts
 
 @Suite("Forecast policy")
 struct ForecastPolicyTests {

@@ -10,6 +10,7 @@ import Revisions
 import Synchronization
 import Testing
 
+@testable import Forecasts
 @testable import Hub
 
 @Suite("Forecast service", .timeLimit(.minutes(1)))

@@ -4,7 +4,7 @@ import PKI
 import TestSupport
 import Testing
 
-@testable import Hub
+@testable import HubStorage
 
 @Suite("Names in the hub's certificate")
 struct HubNamesTests {

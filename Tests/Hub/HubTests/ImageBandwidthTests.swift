@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import Hub
+@testable import HubRegistry
 
 @Suite("Bandwidth of system images")
 struct ImageBandwidthTests {

@@ -13,6 +13,7 @@ import TestSupport
 import Testing
 
 @testable import Hub
+@testable import HubRegistry
 
 @Suite("Access to the registry, and its garbage")
 struct RegistryAccessTests {

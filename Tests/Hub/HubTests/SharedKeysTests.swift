@@ -5,7 +5,7 @@ import ResourceStore
 import TestSupport
 import Testing
 
-@testable import Hub
+@testable import HubStorage
 
 @Suite("The keys of hubs that share a store")
 struct SharedKeysTests {

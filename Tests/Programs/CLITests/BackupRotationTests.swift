@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @testable import CLI
-@testable import Hub
+@testable import HubStorage
 
 @Suite("Backup rotation", .timeLimit(.minutes(1)))
 struct BackupRotationTests {
@@ -19,7 +19,7 @@ struct BackupRotationTests {
         let data = DataDirectory(path: directory, files: files, random: SystemRandom(), time: clock)
         try await data.prepare()
         try await data.save(key)
-        _ = try await ServingKeys(in: data)
+        _ = try await ServingKeys(in: data, store: MemoryStore())
         try await StoreArchive().resetHistory(storeOf: directory) { _ in }
     }
 

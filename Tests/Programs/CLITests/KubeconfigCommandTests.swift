@@ -13,7 +13,7 @@ import Testing
 @testable import CLI
 @testable import KubeClient
 @testable import Kubeconfig
-@testable import Planning
+@testable import Operations
 
 @Suite("corbel kubeconfig and connect with a hub and a fake site", .timeLimit(.minutes(5)))
 struct KubeconfigCommandTests {

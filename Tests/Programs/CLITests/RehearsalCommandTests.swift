@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @testable import CLI
-@testable import Hub
+@testable import Forecasts
 @testable import Planning
 
 @Suite("Rehearsals for the hub")

@@ -2,7 +2,9 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import KubeClient
+import Reports
 import ResourceClient
+import TestKubernetes
 import TestSupport
 import Testing
 import YAML
@@ -76,7 +78,8 @@ struct VerdictTests {
     @Test("A profile that breaks a cluster is a warning, and that cluster can still be changed and corrected")
     func ratchets() async throws {
         try await TestHub.run { hub in
-            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile() + "\n---\n" + Samples.cluster)
+            _ = try await hub.corbel(
+                "apply", "--no-wait", "-f", "-", input: Samples.profile() + "\n---\n" + Samples.cluster)
             let profile = Samples.profile() + "\n  variables: [{name: zone, required: true}]\n"
             let edits = [profile, Samples.cluster.replacing("[host-1]", with: "[host-2]")]
             for input in edits {

@@ -9,7 +9,7 @@ public struct ObjectApplier: Sendable {
 
     public let client: any ResourceClient
     private let kinds: KindResolver
-    let namespace: String
+    public let namespace: String
     private var force: Bool
     private var isDryRun: Bool
 

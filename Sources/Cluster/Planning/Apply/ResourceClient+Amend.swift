@@ -12,7 +12,7 @@ extension ResourceClient {
     /// so that the next server-side apply does not conflict.
     ///
     /// - Parameter manager: A field manager that writes nothing else.
-    func amendSpec(
+    public func amendSpec(
         of cluster: ObjectKey, by manager: String, _ change: (EdgeCluster) throws -> JSONValue?
     ) async throws -> Unstructured {
         _ = try await amend(cluster, by: manager) { try change(EdgeCluster($0)) }

@@ -8,11 +8,18 @@ public struct Manifest: Sendable, Hashable {
     public static let fileLimit = 16 << 20
 
     public var object: Unstructured
-    var file: String
+    public var file: String
     /// The line, counted from 1; 0 if the text is JSON.
     var line: Int
     /// The object's position in the file, counted from 1.
     var position: Int
+
+    public init(object: Unstructured, file: String, line: Int, position: Int) {
+        self.object = object
+        self.file = file
+        self.line = line
+        self.position = position
+    }
 
     /// For example, `site.yaml:12 (object 2, EdgeCluster site)`.
     public var location: String {

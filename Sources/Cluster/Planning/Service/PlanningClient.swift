@@ -44,7 +44,7 @@ public final class PlanningClient: PlanningService {
     }
 
     /// Returns the packs that a request lacks and that the hub finds in its PackRegistries. Their blobs are at the hub.
-    func importedPacks(_ request: PlanRequest) async throws -> [Pack] {
+    public func importedPacks(_ request: PlanRequest) async throws -> [Pack] {
         guard !request.input.missingPacks.isEmpty else { return [] }
         return (try await post("packs", request)["packs"]?.arrayValue ?? []).map { Pack(json: $0) }
     }
@@ -93,7 +93,7 @@ public final class PlanningClient: PlanningService {
     }
 
     /// Sends `body` to an operation, and returns the response.
-    func post(_ operation: String, _ body: JSONValue, in namespace: String) async throws -> JSONValue {
+    public func post(_ operation: String, _ body: JSONValue, in namespace: String) async throws -> JSONValue {
         let request = HTTPRequest(
             "POST", "\(server)\(Self.pathPrefix)\(PercentEncoding.encode(namespace))/\(operation)",
             headers: [HTTPRequest.Header("Content-Type", "application/json")], body: body.encoded,

@@ -1,16 +1,22 @@
 import AgentRuntime
+public import CloudConfigRunner
 import CorbelAPI
 import Datastores
 import Distributions
 import Effects
+import HostBackups
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import ImageFormat
+import LocalHubs
 import Logging
 import ResourceClient
+import SiteServices
 
 /// Performs the actions of `HostStateMachine`. Every operation is idempotent, since it may be repeated after a crash.
-struct ActionExecutor: Sendable {
+public struct ActionExecutor: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let record: HostRecordFiles
@@ -30,7 +36,7 @@ struct ActionExecutor: Sendable {
 
     private var certificates: CertificateChecker { CertificateChecker(effects: effects, record: record) }
 
-    var stages: StageOccasions {
+    public var stages: StageOccasions {
         StageOccasions(effects: effects, dataDirectory: configuration.dataDirectory, logger: logger)
     }
 
@@ -283,7 +289,7 @@ struct ActionExecutor: Sendable {
             try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
             if let restore {
                 let prepared = try PreparedRestore(id: restore, configuration: configuration, effects: effects)
-                try await steps.run(prepared.install(node))
+                try await steps.run(prepared.install(node.distribution, node.specification))
             } else if node.isFirst {
                 try await steps.run(list)
             } else {

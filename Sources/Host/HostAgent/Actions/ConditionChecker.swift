@@ -3,7 +3,9 @@ import Datastores
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 import ResourceClient
+import SiteServices
 
 /// Checks whether a condition holds now. A condition that cannot be checked does not hold.
 struct ConditionChecker: Sendable {

@@ -1,8 +1,10 @@
+import ContentDistribution
 import ContentStore
 import CorbelAPI
 import Digests
 import Effects
 import HostStateMachine
+import HostStorage
 import ImageFormat
 import OCI
 import Registry

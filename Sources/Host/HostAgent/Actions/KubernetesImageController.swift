@@ -2,6 +2,7 @@ import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
+import HostStorage
 import ImageFormat
 import Logging
 

@@ -1,3 +1,4 @@
+import ContentDistribution
 import CorbelAPI
 import Effects
 import HostStateMachine

@@ -1,7 +1,9 @@
 import CorbelAPI
 import Distributions
 import Effects
+import HostStorage
 import KubeClient
+import SiteServices
 
 /// Compares the static pods that a kubelet runs with their mirror pods in the API server.
 struct MirrorPods: Sendable {

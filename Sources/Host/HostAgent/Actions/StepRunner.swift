@@ -2,8 +2,10 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 import Logging
 import PKI
+import SiteServices
 
 /// Runs the steps of a distribution, one after the other.
 struct StepRunner: Sendable {
@@ -123,13 +125,5 @@ struct StepRunner: Sendable {
             }
             try await effects.time.sleep(for: .milliseconds(500))
         }
-    }
-}
-
-extension String {
-    /// The path up to the last slash; `/` for a path at the root.
-    var parentDirectory: String {
-        guard let slash = lastIndex(of: "/"), slash != startIndex else { return "/" }
-        return String(self[..<slash])
     }
 }

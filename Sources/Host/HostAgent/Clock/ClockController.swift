@@ -2,7 +2,10 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import Logging
+import SiteServices
 
 /// Keeps the host's clock right: configures chronyd, sets the clock when `HostClock` says so, and measures its skew.
 ///

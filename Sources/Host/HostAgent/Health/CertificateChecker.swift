@@ -3,6 +3,7 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// Checks when the host's certificates expire.
 struct CertificateChecker: Sendable {

@@ -3,8 +3,10 @@ import CorbelAPI
 import Datastores
 import Effects
 import HostStateMachine
+import HostStorage
 import Logging
 import ResourceClient
+import SiteServices
 
 /// Reports the size of the host's etcd database, and performs the steps that ``EtcdMaintenance`` decides on.
 struct DatastoreController: Component {

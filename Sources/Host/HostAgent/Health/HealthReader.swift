@@ -1,23 +1,14 @@
 import AgentRuntime
+import CloudConfigRunner
 import ClusterControllers
 import CorbelAPI
 import Datastores
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 import ResourceClient
-
-/// The observed state of a host.
-struct HostObservation: Sendable, Hashable {
-    var health = HealthReport()
-    /// Whether the host has a datastore member; `nil` if that is unknown.
-    var hasDatastoreMember: Bool?
-    /// The member's state; `nil` if there is no member, or it is unreachable.
-    var datastore: DatastoreStatus?
-    /// The API server on this host; `nil` if there is none.
-    var apiServer: APIServerAddress?
-    var failingComponents: [ComponentFailure] = []
-}
+import SiteServices
 
 /// Checks the health of the host and of its cluster. A signal that cannot be read is unknown, not failing.
 struct HealthReader: Sendable {

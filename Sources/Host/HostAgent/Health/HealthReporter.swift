@@ -1,5 +1,8 @@
 import AgentRuntime
 import HostStateMachine
+import HubConnection
+import LocalHubs
+import SiteServices
 
 /// Passes the health of the host and of its agent to the state machine, and to the host's status.
 struct HealthReporter: Component {

@@ -1,5 +1,6 @@
 import Effects
 import HostStateMachine
+import HostStorage
 import Logging
 
 /// The import of the container images that ship with a Kubernetes image or a system. `corbel-images.service` imports

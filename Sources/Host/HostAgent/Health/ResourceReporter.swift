@@ -2,6 +2,7 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// Reads how much of its CPU, memory and disk the host uses.
 struct ResourceReporter: Component {
@@ -76,16 +77,5 @@ private struct ProcessorTime {
         guard ticks.count == 8 else { return nil }
         total = ticks.reduce(0, +)
         busy = total - ticks[3] - ticks[4]
-    }
-}
-
-extension FileReader {
-    /// Returns a field of `/proc/meminfo`, such as `MemTotal`, in bytes; `nil` if there is none.
-    func memory(_ field: String) async throws -> Int64? {
-        guard try await exists("/proc/meminfo") else { return nil }
-        let text = String(repairing: try await read("/proc/meminfo", limit: 1 << 20))
-        let line = text.split(separator: "\n").first { $0.hasPrefix("\(field):") }
-        let kilobytes = line?.split(separator: " ").dropFirst().first.flatMap { Int64($0) }
-        return kilobytes.map { $0 * 1024 }
     }
 }

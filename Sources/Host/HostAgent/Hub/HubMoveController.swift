@@ -2,10 +2,14 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
+import LocalHubs
 import Logging
 import PKI
 import ResourceClient
+import SiteServices
 
 /// Follows the host's cluster to another hub. The host learns of that from its hub, or else from its site.
 struct HubMoveController: Component {

@@ -1,8 +1,11 @@
 import APIMachinery
 import AgentRuntime
+import CloudConfigRunner
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import ResourceClient
 
@@ -36,7 +39,8 @@ struct InventoryReporter: Component {
             let current = await addingDiscardedFiles(to: known)
             inventory?.patch.inventory = current
         }
-        inventory?.patch.inventory.hubCAs = hub.session.value.hubCAs
+        let cas = hub.session.value.hubCAs
+        inventory?.patch.inventory.hubCAs = cas
         guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
         try await report(patch)
         reported = (patch, version)
@@ -98,18 +102,5 @@ struct InventoryReporter: Component {
     private func text(at path: String) async -> String? {
         guard let bytes = try? await effects.files.read(path, limit: 64 << 10) else { return nil }
         return String(repairing: bytes)
-    }
-}
-
-extension FileReader {
-    /// Returns the machine's memory and processors, which are omitted on a machine without `/proc`.
-    func hardware() async throws -> HostInventory {
-        var inventory = HostInventory()
-        inventory.memoryBytes = try await memory("MemTotal")
-        guard try await exists("/proc/cpuinfo") else { return inventory }
-        let lines = String(repairing: try await read("/proc/cpuinfo", limit: 4 << 20))
-        let processors = lines.split(separator: "\n").count { $0.hasPrefix("processor") }
-        if processors > 0 { inventory.processors = processors }
-        return inventory
     }
 }

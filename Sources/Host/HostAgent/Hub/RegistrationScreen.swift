@@ -1,5 +1,7 @@
 import CorbelAPI
 import Effects
+import HostStorage
+import HubConnection
 import LocalUI
 import Logging
 import WebUI

@@ -3,10 +3,13 @@ import ClusterControllers
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import Logging
 import PKI
 import ResourceClient
+import SiteServices
 
 /// Passes on the standalone task or the repair that the hub pushes, and reports its progress, the
 /// host's slots, its site properties, its hold on updates and an outage of its site to the EdgeHost.

@@ -1,8 +1,12 @@
 import AgentRuntime
 import CorbelAPI
 import Effects
+import HostInstaller
 import HostStateMachine
+import HostStorage
+import LocalHubs
 import LocalUI
+import SiteServices
 
 /// What the local UI changes.
 extension AgentHost {

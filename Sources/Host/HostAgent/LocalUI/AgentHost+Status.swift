@@ -3,8 +3,12 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
+import LocalHubs
 import LocalUI
+import SiteServices
 import WebUI
 
 /// What the local UI reads.

@@ -1,10 +1,14 @@
 import AgentRuntime
 import CorbelAPI
 import Effects
+import HostInstaller
 import HostStateMachine
+import HostStorage
+import HubConnection
 import LocalUI
 import Logging
 import ResourceClient
+import SiteServices
 
 /// The parts of the agent that need no registration: the local UI, the screen, the clock and the site properties.
 struct AgentHost: LocalHost {

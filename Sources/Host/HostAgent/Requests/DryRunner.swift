@@ -5,6 +5,7 @@ import Effects
 import Logging
 import ResourceClient
 import Revisions
+import SiteServices
 
 /// Applies the objects of planned revisions to the site's API server as a dry run, and tells the hub its verdicts. The
 /// hub requests the site's workloads in the same way.

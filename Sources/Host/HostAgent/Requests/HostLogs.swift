@@ -2,6 +2,7 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// The diagnostics that a user can request: the agent's state, and the output of a few commands.
 struct HostLogs: Sendable {

@@ -5,9 +5,12 @@ import Datastores
 import Disruption
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import Logging
 import ResourceClient
+import SiteServices
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
 /// restarts, or resets itself.

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Distributions
 import Effects
+import HostStorage
 
 /// The state of the site's Kubernetes for a support bundle, as a control-plane host sees it.
 ///

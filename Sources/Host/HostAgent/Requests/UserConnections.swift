@@ -1,6 +1,9 @@
 import CorbelAPI
 import Effects
+import HostStorage
+import HubConnection
 import Logging
+import SiteServices
 
 /// Connects users to the API servers of this host's site, through the hub.
 ///

@@ -1,6 +1,8 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import SiteServices
 
 /// Takes the host out of a cluster that no owner will reset it from. The host stays registered with its hub, and keeps
 /// its snapshots.

@@ -1,7 +1,10 @@
 import AgentRuntime
 import CorbelAPI
 import Effects
+import HostInstaller
 import HostStateMachine
+import HostStorage
+import LocalHubs
 
 /// A reset that no owner of a cluster runs: that from the local UI, or a ``ClusterExit``. It runs at the agent's next
 /// start, when nothing else writes the files, and again if it is interrupted.

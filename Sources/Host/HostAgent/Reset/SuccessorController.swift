@@ -3,8 +3,10 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 import Logging
 import ResourceClient
+import SiteServices
 
 /// Resets a control-plane host that finds its cluster restored without it. It needs no hub: the restored cluster has
 /// the same CA, and its endpoint or one of the former addresses.

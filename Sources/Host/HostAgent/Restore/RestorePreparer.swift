@@ -3,12 +3,16 @@ import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
+import HostBackups
 import HostStateMachine
+import HostStorage
+import HubConnection
 import HubSync
 import ImageFormat
 import Logging
 import PKI
 import ResourceClient
+import SiteServices
 import Snapshots
 
 /// Follows the ``RestoreRequest`` that the hub pushes. It runs beside the host's tasks, and needs

@@ -2,6 +2,7 @@ import AgentRuntime
 import CorbelAPI
 import Distributions
 import Effects
+import HostStorage
 import Logging
 import PKI
 

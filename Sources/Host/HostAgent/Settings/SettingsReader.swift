@@ -1,10 +1,13 @@
 import CloudConfig
+import CloudConfigRunner
 import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HostStorage
 import PKI
 import ResourceClient
+import SiteServices
 
 /// The settings of a host, as a distribution needs them.
 struct NodeSettings: Sendable {

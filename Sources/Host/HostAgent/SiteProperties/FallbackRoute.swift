@@ -1,6 +1,7 @@
 import AgentRuntime
 import CorbelAPI
 import Effects
+import HostStorage
 
 /// The default route of a cluster member at a site that has no router.
 ///

@@ -1,6 +1,7 @@
 import AgentRuntime
 import Effects
 import HostStateMachine
+import HostStorage
 
 /// Tries the site properties that a user has entered in the local UI, and undoes a trial that an error or the agent's
 /// last run has left behind.

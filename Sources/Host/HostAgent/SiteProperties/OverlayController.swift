@@ -2,6 +2,8 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 
 /// Keeps the host's overlay up. Its link may appear late, and the kernel deletes the overlay with its link.
 struct OverlayController: Component {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import HostStorage
 
 /// The VXLAN device of a host's overlay (`docs/decisions/overlay.md`).
 struct OverlayLink: Sendable {

@@ -1,6 +1,7 @@
 import CorbelAPI
 public import Effects
 import HostStateMachine
+import HostStorage
 public import Logging
 
 /// Puts site properties into effect on this machine.

@@ -2,6 +2,8 @@ import AgentRuntime
 import CorbelAPI
 import Effects
 import HostStateMachine
+import HostStorage
+import HubConnection
 import Logging
 import ResourceClient
 

@@ -1,4 +1,6 @@
 import AgentRuntime
+import CloudConfigRunner
+import HostStorage
 
 /// Runs the `reconcile` stage once an hour. A host without a cluster also runs it at once, since it applies no
 /// configuration when its agent starts.

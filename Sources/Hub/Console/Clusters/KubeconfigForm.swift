@@ -3,7 +3,7 @@ import CorbelAPI
 import Effects
 import HTML
 import KubeClient
-import Planning
+import Operations
 import Reports
 import ResourceClient
 import WebUI

@@ -1,7 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import HTML
-import Planning
+import Operations
 import ResourceClient
 import WebUI
 

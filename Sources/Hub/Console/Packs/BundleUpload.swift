@@ -4,6 +4,7 @@ import CorbelAPI
 import Effects
 import HTML
 import OCI
+import Operations
 import PKI
 import Planning
 import Reports

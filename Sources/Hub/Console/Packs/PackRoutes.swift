@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import Operations
 import Planning
 import WebUI
 

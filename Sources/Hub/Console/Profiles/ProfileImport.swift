@@ -1,6 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import HTML
+import Operations
 import Packs
 import Planning
 import ResourceClient

@@ -1,6 +1,6 @@
 import CorbelAPI
 import HTML
-import Planning
+import Operations
 import WebUI
 import YAML
 

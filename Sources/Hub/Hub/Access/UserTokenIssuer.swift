@@ -1,6 +1,7 @@
 import APIServer
 public import CorbelAPI
 public import Effects
+import HubStorage
 import Identity
 import PKI
 

@@ -3,6 +3,7 @@ import Administration
 import Audit
 import CorbelAPI
 import Effects
+import HubStorage
 import Logging
 import PKI
 import Registry
@@ -29,7 +30,7 @@ struct AdministrationHandler: RequestHandler {
             configuration: configuration, directory: directory, health: health, registry: registry, client: client,
             startTime: directory.time.now)
         certificates = CertificateService(client: client, directory: directory, logger: logger)
-        backups = BackupService(configuration, directory: directory, store: store, logger: logger)
+        backups = BackupService(configuration.storage, directory: directory, store: store, logger: logger)
         auditLog = AuditSearch(AuditDirectory(path: directory.auditPath), files: directory.files)
         self.authorizer = authorizer
         self.keys = KeyRotationService(

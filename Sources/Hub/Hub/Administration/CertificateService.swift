@@ -2,6 +2,7 @@ import Administration
 import CorbelAPI
 import Effects
 import HTTPServer
+import HubStorage
 import Logging
 import PKI
 import ResourceClient

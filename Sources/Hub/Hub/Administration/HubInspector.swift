@@ -1,6 +1,7 @@
 import Administration
 import CorbelAPI
 import Effects
+import HubStorage
 import Registry
 import ResourceClient
 

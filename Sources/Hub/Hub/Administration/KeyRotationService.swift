@@ -1,6 +1,8 @@
 import Administration
 import CorbelAPI
 import Effects
+import HubRegistry
+import HubStorage
 import PKI
 import ResourceClient
 import ResourceStore
@@ -49,13 +51,13 @@ struct KeyRotationService: Sendable {
         }
         let awaited = try await status(of: record).awaited
         if let unknown = abandoned.first(where: { !awaited.contains($0) }) {
-            let names = awaited.isEmpty ? "nothing" : Self.list(awaited)
+            let names = awaited.isEmpty ? "nothing" : awaited.abridged
             throw StatusError(.invalid, "cannot abandon \(unknown): the rotation waits for \(names)")
         }
         let remaining = awaited.filter { !abandoned.contains($0) }
         guard remaining.isEmpty else {
             throw StatusError(
-                .conflict, "these do not trust the new CA yet: \(Self.list(remaining)); wait, or abandon them by name")
+                .conflict, "these do not trust the new CA yet: \(remaining.abridged); wait, or abandon them by name")
         }
         if requiresBackup, (try await directory.lastBackup()).map({ $0 < start }) ?? true {
             throw StatusError(
@@ -88,10 +90,6 @@ struct KeyRotationService: Sendable {
         status.caBundle += next.text
         status.awaited = Set(hosts.map { "\($0.namespace)/\($0.consumerCluster ?? $0.name)" }).sorted()
         return status
-    }
-
-    private static func list(_ names: [String]) -> String {
-        names.prefix(20).joined(separator: ", ") + (names.count > 20 ? " and \(names.count - 20) more" : "")
     }
 }
 

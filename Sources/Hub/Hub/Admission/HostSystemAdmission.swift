@@ -4,6 +4,8 @@ import ClusterControllers
 import ContentStore
 import CorbelAPI
 import FleetRollouts
+import Forecasts
+import HubRegistry
 import OCI
 import Profiles
 import ResourceClient

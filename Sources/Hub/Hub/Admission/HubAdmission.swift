@@ -1,5 +1,6 @@
 import APIServer
 import HostRegistration
+import HubRegistry
 import Identity
 import PKI
 import Registry

@@ -1,6 +1,7 @@
 import APIServer
 import ClusterControllers
 import CorbelAPI
+import HubRegistry
 import ResourceClient
 
 /// Rejects a request that would destroy snapshots, a machine's disks, or secret values that the hub has generated, as a

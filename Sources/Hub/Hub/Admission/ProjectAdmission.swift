@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import HubRegistry
 import ResourceClient
 
 /// Rejects the deletion of a namespace that contains clusters. Deleting a cluster creates objects, such as those that
@@ -17,13 +18,5 @@ struct ProjectAdmission: AdmissionPlugin {
         throw StatusError.conflict(
             Namespace.definition.groupResource, object.name,
             "delete the clusters first, and wait until they are gone: \(clusters.abridged)")
-    }
-}
-
-extension [String] {
-    /// The first ten names, and the number of those left out.
-    var abridged: String {
-        let omitted = count - 10
-        return prefix(10).joined(separator: ", ") + (omitted > 0 ? " and \(omitted) more" : "")
     }
 }

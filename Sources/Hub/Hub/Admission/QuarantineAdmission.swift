@@ -2,6 +2,7 @@ import APIServer
 import ClusterControllers
 import CorbelAPI
 import FleetRollouts
+import Forecasts
 import ResourceClient
 
 /// Refuses to approve, resume or retry an update that installs a quarantined system image.
@@ -25,12 +26,5 @@ struct QuarantineAdmission: AdmissionPlugin {
         if update.isApproved, !old.isApproved { return "spec.approval" }
         if old.isPaused, !update.isPaused { return "spec.paused" }
         return update.annotation(Annotation.retry) == old.annotation(Annotation.retry) ? nil : "metadata.annotations"
-    }
-}
-
-extension ResourceClient {
-    /// Returns the quarantine of one of these system images in a project; `nil` if all may be installed.
-    func quarantine(of images: [String], in namespace: String) async throws -> ImageQuarantine? {
-        try await list(ImageQuarantine.self, namespace: namespace).first { images.contains(where: $0.blocks) }
     }
 }

@@ -5,6 +5,7 @@ import CorbelAPI
 import Effects
 import FleetRollouts
 import Logging
+import Notifications
 import ResourceClient
 import Synchronization
 

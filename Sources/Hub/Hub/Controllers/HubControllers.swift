@@ -9,8 +9,10 @@ import CorbelAPI
 import EdgeClusterController
 import Effects
 import FleetRollouts
+import Forecasts
 import HubSync
 import Logging
+import Notifications
 import PKI
 import Planning
 import Registry

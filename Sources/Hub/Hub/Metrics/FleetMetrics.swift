@@ -2,6 +2,7 @@ import APIServer
 import Console
 import CorbelAPI
 import Effects
+import HubStorage
 import Logging
 import PKI
 import ResourceClient

@@ -1,4 +1,5 @@
 import Effects
+import HubStorage
 import HubSync
 import Registry
 import ResourceClient

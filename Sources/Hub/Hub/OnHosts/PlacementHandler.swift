@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import HostRegistration
+import HubStorage
 import HubSync
 import Logging
 import PKI

@@ -5,6 +5,7 @@ import CorbelAPI
 import Digests
 import EdgeClusterController
 import Effects
+import Forecasts
 import Helm
 import HostRegistration
 import OCI

@@ -3,6 +3,8 @@ import APIServer
 import CorbelAPI
 import Digests
 import EdgeClusterController
+import Forecasts
+import Operations
 import Planning
 import ResourceClient
 import Revisions

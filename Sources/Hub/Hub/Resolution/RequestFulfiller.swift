@@ -2,6 +2,7 @@ import ContentStore
 import CorbelAPI
 import Effects
 import Helm
+import HubRegistry
 import OCI
 import Planning
 import Revisions

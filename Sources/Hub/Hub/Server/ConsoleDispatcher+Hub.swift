@@ -2,6 +2,7 @@ import APIServer
 import Audit
 import Console
 import HostRegistration
+import HubStorage
 
 extension ConsoleDispatcher {
     /// Puts the console beside the hub's API.

@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import FoundationEssentials
+import HubStorage
 import ImageBuilder
 import PKI
 

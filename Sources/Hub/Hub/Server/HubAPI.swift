@@ -3,8 +3,11 @@ import Accounts
 import Administration
 import Audit
 import CorbelAPI
+import Forecasts
 import HTTPServer
 import HostRegistration
+import HubRegistry
+import HubStorage
 import HubSync
 import Identity
 import PKI

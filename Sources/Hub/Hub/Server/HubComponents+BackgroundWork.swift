@@ -3,6 +3,9 @@ import Alerts
 import Daemon
 import EffectsLinux
 import HostRegistration
+import HubRegistry
+import HubStorage
+import Notifications
 import PKI
 import Provisioning
 

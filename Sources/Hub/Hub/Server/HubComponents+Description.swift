@@ -1,6 +1,7 @@
 import CorbelAPI
+import HubStorage
+import Operations
 import PKI
-import Planning
 
 extension HubComponents {
     /// Returns what a host needs to reach and trust this hub.

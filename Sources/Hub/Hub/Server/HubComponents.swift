@@ -5,6 +5,7 @@ import Effects
 import HTTPServer
 import Helm
 import HostRegistration
+import HubStorage
 import Logging
 import PKI
 import Packs

@@ -2,6 +2,7 @@ import Administration
 public import CorbelAPI
 public import Effects
 import EffectsLinux
+public import HubStorage
 public import Identity
 public import PKI
 
@@ -52,6 +53,13 @@ public struct HubConfiguration: Sendable {
         self.port = port
         self.alternativeNames = alternativeNames
         self.version = version
+    }
+
+    public var storage: StorageConfiguration {
+        var storage = StorageConfiguration(dataDirectory: dataDirectory, version: version)
+        (storage.etcd, storage.bucket, storage.recoveryKey, storage.ownHost) = (etcd, bucket, recoveryKey, ownHost)
+        storage.backupDirectory = backupDirectory
+        return storage
     }
 
     var destinations: DestinationPolicy { DestinationPolicy(allowing: allowedNetworks, commands: SubprocessRunner()) }

@@ -1,5 +1,7 @@
 import APIServer
 import Effects
+import Forecasts
+import HubStorage
 import Identity
 import Logging
 import Provisioning
@@ -7,7 +9,7 @@ import Workers
 
 /// What a ``HubServer`` is given: its settings, and its access to the world outside its store.
 struct HubEnvironment: Sendable {
-    let configuration: HubConfiguration
+    var configuration: HubConfiguration
     let files: any FileStore
     let time: any TimeSource
     let random: any RandomSource

@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import HTTPServer
 import HostRegistration
+import HubStorage
 import Identity
 import PKI
 

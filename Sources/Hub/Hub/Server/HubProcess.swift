@@ -2,6 +2,8 @@ import CorbelAPI
 import Daemon
 import Effects
 import EffectsLinux
+import Forecasts
+import HubStorage
 import Identity
 public import Logging
 import Networking

@@ -4,7 +4,9 @@ import Console
 import CorbelAPI
 import Daemon
 public import Effects
+public import Forecasts
 import HTTPServer
+import HubStorage
 public import Identity
 public import Logging
 import ResourceClient

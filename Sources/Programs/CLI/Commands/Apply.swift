@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
+import Operations
 import Planning
 import Reports
 import ResourceClient

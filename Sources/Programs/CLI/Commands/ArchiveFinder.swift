@@ -4,8 +4,8 @@ import Effects
 import EffectsLinux
 import KubeClient
 import Networking
+import Operations
 import PKI
-import Planning
 import RegistryClient
 import Reports
 import ResourceClient

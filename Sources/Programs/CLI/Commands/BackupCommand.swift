@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import Hub
+import HubStorage
 import Reports
 import Revisions
 
@@ -112,7 +113,7 @@ struct BackupCommand: ParsableCommand {
             hub.bucket = registry.configuration(in: context)
             hub.ownHost = ownHost
             hub.recoveryKey = try await recoveryKey.read(in: context)
-            var backup = HubBackup(of: hub, files: context.files, time: context.time, random: context.random) {
+            var backup = HubBackup(of: hub.storage, files: context.files, time: context.time, random: context.random) {
                 [progress = context.progress] in progress.event($0)
             }
             backup.excludesRegistry = excludesRegistry

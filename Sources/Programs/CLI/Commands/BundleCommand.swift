@@ -4,6 +4,7 @@ import Bundles
 import CorbelAPI
 import Effects
 import KubeClient
+import Operations
 import PKI
 import Planning
 import Reports

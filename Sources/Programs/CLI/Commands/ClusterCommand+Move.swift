@@ -1,7 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import KubeClient
-import Planning
+import Operations
 import RegistryClient
 import Reports
 import ResourceClient

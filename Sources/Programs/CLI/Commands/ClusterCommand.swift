@@ -2,8 +2,8 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Operations
 import PKI
-import Planning
 import Reports
 import ResourceClient
 import Snapshots

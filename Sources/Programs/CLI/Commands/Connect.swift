@@ -4,7 +4,7 @@ import Effects
 import EffectsLinux
 import KubeClient
 import Networking
-import Planning
+import Operations
 import Reports
 import YAML
 

@@ -1,6 +1,6 @@
 import ArgumentParser
 import CorbelAPI
-import Planning
+import Operations
 
 /// `corbel export`.
 struct Export: TerminalCommand {

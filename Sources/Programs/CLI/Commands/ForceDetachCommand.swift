@@ -1,7 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import KubeClient
-import Planning
+import Operations
 import Reports
 import ResourceClient
 

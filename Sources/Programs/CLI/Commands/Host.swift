@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Operations
 import Planning
 import Reports
 import ResourceClient

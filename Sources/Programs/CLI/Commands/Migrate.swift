@@ -1,7 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
-import Hub
+import HubStorage
 
 /// `corbel migrate`: moves a hub's objects from one store to another.
 struct Migrate: TerminalCommand {

@@ -3,6 +3,7 @@ import ArgumentParser
 import CorbelAPI
 import KubeClient
 import OCI
+import Operations
 import Packs
 import Planning
 import Profiles

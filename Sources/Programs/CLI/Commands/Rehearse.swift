@@ -1,7 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import EffectsLinux
-import Hub
+import Forecasts
 import Reports
 import Revisions
 import SimulationRunner

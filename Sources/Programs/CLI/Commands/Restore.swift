@@ -1,7 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
-import Hub
+import HubStorage
 
 /// `corbel restore`: restores a hub from its backup.
 struct Restore: TerminalCommand {

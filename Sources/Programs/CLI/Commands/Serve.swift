@@ -5,6 +5,7 @@ import Daemon
 import Effects
 import EffectsLinux
 import Hub
+import HubStorage
 import Logging
 import PKI
 import Reports

@@ -7,6 +7,7 @@ import ImageBuilder
 import ImageFormat
 import KubeClient
 import OCI
+import Operations
 import PKI
 import Planning
 import Reports

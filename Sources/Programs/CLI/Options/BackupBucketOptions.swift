@@ -1,6 +1,6 @@
 import ArgumentParser
 import Effects
-import Hub
+import HubStorage
 import PKI
 import Registry
 import Reports

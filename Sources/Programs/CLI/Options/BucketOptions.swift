@@ -1,5 +1,5 @@
 import ArgumentParser
-import Hub
+import HubStorage
 import Registry
 
 /// The options for keeping the hub's registry in S3-compatible storage.

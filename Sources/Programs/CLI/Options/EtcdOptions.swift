@@ -1,5 +1,5 @@
 import ArgumentParser
-import Hub
+import HubStorage
 
 /// The options for a hub's connection to etcd.
 struct EtcdOptions: ParsableArguments {

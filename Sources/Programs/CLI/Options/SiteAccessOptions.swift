@@ -2,7 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
-import Planning
+import Operations
 import ResourceClient
 import YAML
 

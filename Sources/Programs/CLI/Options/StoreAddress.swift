@@ -1,5 +1,5 @@
 import ArgumentParser
-import Hub
+import HubStorage
 
 /// The location of a hub's objects: `sqlite:DIR` in its data directory, or `etcd://HOST:PORT,HOST:PORT/PREFIX` for
 /// a store that several hubs share.

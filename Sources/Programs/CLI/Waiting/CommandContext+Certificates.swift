@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import Planning
+import Operations
 import Reports
 import ResourceClient
 

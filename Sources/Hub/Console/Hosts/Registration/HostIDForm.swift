@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import Operations
 import Planning
 import Reports
 import ResourceClient

@@ -1,5 +1,6 @@
 import APIMachinery
 import CorbelAPI
+import Operations
 import Planning
 import Reports
 import ResourceClient

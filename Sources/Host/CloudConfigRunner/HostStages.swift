@@ -1,0 +1,147 @@
+public import CloudConfig
+public import CorbelAPI
+import Digests
+public import Effects
+import HostDisk
+import HostStateMachine
+import HostStorage
+public import Logging
+
+/// Runs a stage from all documents that define it: the host's own user data, the profile, and the cluster's user data.
+///
+/// As in yip, the `.before` steps of all documents run first, and their `.after` steps last. The first step that fails
+/// and is not optional ends the stage with a ``HostFailure`` that names the document, the stage and the step.
+public struct HostStages: Sendable {
+    /// The directory with the digest of each document whose cloud-init keys this system has applied. A new system
+    /// starts without it.
+    static let appliedDirectory = "/etc/corbel/applied"
+    /// The stages that ``runAsStarted(_:)`` accepts: those that run without the agent.
+    public static let standalone = BootStages.all + [.afterInstallChroot, .afterUpgradeChroot]
+
+    private let files: any FileStore
+    private let commands: any CommandRunner
+    let logger: Logger
+    let boot: BootStages
+
+    private var runner: StageRunner { StageRunner(files: files, commands: commands, logger: logger) }
+
+    /// - Parameter dataDirectory: The directory with the host's own user data and the stages of its slots.
+    public init(
+        files: any FileStore, commands: any CommandRunner, logger: Logger, dataDirectory: String = "/var/lib/corbel"
+    ) {
+        boot = BootStages(files: files, dataDirectory: dataDirectory)
+        self.files = files
+        self.commands = commands
+        self.logger = logger
+    }
+
+    /// Runs an install stage of a host's own user data.
+    ///
+    /// - Parameters:
+    ///   - userData: The whole document, as ``HostUserData`` reads it.
+    ///   - root: The directory of the system that the steps change.
+    public func run(_ stage: StageName, userData: JSONValue, root: String = "/") async throws {
+        let source = StageSource(origin: .host, document: try HostUserData(userData).cloudConfig)
+        try await run(stage, from: [source], root: root)
+    }
+
+    /// Runs a stage of the documents that the system was started with, and records the outcome for the host's health.
+    public func runAsStarted(_ stage: StageName) async throws {
+        try await recording(stage) {
+            var documents = try await boot.documents()
+            // If the settings are damaged, the agent removes the access once it has fetched them again.
+            let settings = try? await HostRecordFiles(directory: boot.dataDirectory, files: files).settings()
+            documents.accessLimit = settings?.last?.access?.userData
+            let cluster = documents.sources
+            // The host's own install stages run only in the installer, which knows no cluster.
+            let own = stage == .afterInstallChroot && !cluster.isEmpty ? [] : try await ownSources()
+            try await run(stage, from: own + cluster)
+        }
+    }
+
+    /// Records the outcome of `body` as that of a stage.
+    ///
+    /// - Throws: ``HostFailure``, as `stageFailed` unless the task is cancelled.
+    func recording(_ stage: StageName, _ body: () async throws -> Void) async throws {
+        do {
+            try await body()
+        } catch {
+            try Task.checkCancellation()
+            let isNamed = (error as? HostFailure)?.kind == .stageFailed
+            let message = isNamed ? "\(error)" : "stage \(stage.rawValue): \(error)"
+            try await boot.record(stage, failure: message)
+            throw HostFailure(.stageFailed, message)
+        }
+        try await boot.record(stage, failure: nil)
+    }
+
+    /// Removes the cluster's SSH keys from the user data of a provisioned machine. They could never be revoked there.
+    func removeProvisionedKeys() async throws {
+        guard var document = try await userDataFile.document(logger: logger) else { return }
+        guard document["corbel", "provisioned"] == true, document["ssh_authorized_keys"] != nil else { return }
+        document["ssh_authorized_keys"] = nil
+        try await userDataFile.write(document)
+    }
+
+    /// Returns the paths that the host's own user data and its cluster make persistent in this boot.
+    public func persistentPaths() async throws -> [String] {
+        let own = try await ownUserData()?.install.persistentPaths ?? []
+        return try await own + boot.documents().persistentPaths
+    }
+
+    /// Returns the host's own user data; empty if it has none.
+    func ownSources() async throws -> [StageSource] {
+        try await ownUserData().map { [StageSource(origin: .host, document: $0.cloudConfig)] } ?? []
+    }
+
+    private var userDataFile: RecoverableFile {
+        RecoverableFile("\(boot.dataDirectory)/\(DiskContent.userDataFile)", files: files)
+    }
+
+    private func ownUserData() async throws -> HostUserData? {
+        try await userDataFile.document(logger: logger).map { try HostUserData($0) }
+    }
+
+    /// - Throws: ``HostFailure``, as `stageFailed` unless the task is cancelled.
+    func run(_ stage: StageName, from sources: [StageSource], root: String = "/") async throws {
+        // Each OS image runs these stages for itself, so their files need not outlast it.
+        let runsInEachSlot = root == "/" && (stage == .reconcile || Self.standalone.contains(stage))
+        guard runsInEachSlot, sources.contains(where: { $0.hasSteps(in: stage) }) else {
+            return try await runSteps(stage, from: sources, root: root)
+        }
+        try await SlotChanges(files: files, commands: commands).attributing(to: stage) {
+            try await runSteps(stage, from: sources, root: root)
+        }
+    }
+
+    private func runSteps(_ stage: StageName, from sources: [StageSource], root: String) async throws {
+        for key in stage.keys {
+            for source in sources {
+                do {
+                    if key == stage.rawValue { try await runCloudInit(stage, of: source) }
+                    try await runner.run(stage, of: source.plan(under: key), root: root)
+                } catch {
+                    // A step that the agent's shutdown interrupts has not failed.
+                    try Task.checkCancellation()
+                    throw HostFailure(.stageFailed, "in \(source.origin.title), \(error)")
+                }
+            }
+        }
+    }
+
+    /// Runs the keys of cloud-init that belong to a stage. Most run once for each system, and again if any key changes.
+    private func runCloudInit(_ stage: StageName, of source: StageSource) async throws {
+        let keys = try source.cloudInit()
+        try await runner.run(stage, of: keys.perBoot)
+        if keys.perInstance.steps(for: stage).isEmpty { return }
+        let marker = "\(Self.appliedDirectory)/\(source.origin.rawValue)-\(stage.rawValue)"
+        let digest = Array(SHA256Digest.hexadecimal(of: source.cloudInitKeys.encoded).utf8)
+        if try await files.exists(marker), try await files.read(marker, limit: 4096) == digest { return }
+        try await runner.run(stage, of: keys.perInstance)
+        // Commands do not sync what they write, and these will not run again: a power cut would leave empty files.
+        _ = try await commands.run(Command("sync", timeout: .seconds(300)))
+        try Task.checkCancellation()
+        try await files.makeDirectory(Self.appliedDirectory, mode: 0o700)
+        try await files.writeDurably(marker, digest, mode: 0o600)
+    }
+}

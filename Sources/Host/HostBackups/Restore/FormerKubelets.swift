@@ -1,0 +1,51 @@
+import CorbelAPI
+import Datastores
+import SiteServices
+
+/// Takes away in a snapshot what the kubelets of all other hosts could do. Any of them may have been revoked since. The
+/// site's leader admits the current members after the pivot (docs/decisions/revocation.md).
+struct FormerKubelets {
+    private static let policyKey = "\(ObsoleteKeys.root)validatingadmissionpolicies/\(NodeAccess.policyName)"
+    /// The tag of `spec.nodeName` in a pod's protobuf encoding: field 10, with a length.
+    private static let nodeNameTag: UInt8 = 10 << 3 | 2
+
+    /// The host that starts the restored cluster.
+    let firstHost: String
+    /// The UID of the restore.
+    let id: String
+    let now: Timestamp
+
+    /// Call it while the snapshot still has its Nodes.
+    func exclude(from datastore: any ScratchDatastore) async throws {
+        try await restrictPolicy(in: datastore)
+        let prefix = ObsoleteKeys.root + "minions/"
+        let nodes = try await datastore.keys(below: prefix).map { String($0.dropFirst(prefix.count)) }
+        let bindings = nodes.filter { $0 != firstHost }.map { node in
+            [Self.nodeNameTag, UInt8(truncatingIfNeeded: node.utf8.count)] + node.utf8
+        }
+        guard !bindings.isEmpty else { return }
+        // A kubelet reads the Secrets of the pods that are bound to its node.
+        var bound: [String] = []
+        try await datastore.forEachValue(below: ObsoleteKeys.root + "pods/") { key, pod in
+            if bindings.contains(where: { pod.firstRange(of: $0) != nil }) { bound.append(key) }
+        }
+        try await datastore.remove(bound)
+    }
+
+    /// The snapshot's policy would accept its own members, and refuse a new first host.
+    private func restrictPolicy(in datastore: any ScratchDatastore) async throws {
+        var isEncrypted: Bool?
+        try await datastore.forEachValue(below: Self.policyKey) { key, value in
+            if key == Self.policyKey { isEncrypted = value.starts(with: "k8s:enc:".utf8) }
+        }
+        // An API server that encrypts this kind may refuse plain text, and would then admit no request.
+        guard isEncrypted == false else { return try await datastore.remove([Self.policyKey]) }
+        var policy = NodeAccess.Rules(members: [firstHost]).policy[0]
+        // An API server takes an object without a UID for one that does not exist, and refuses to update it.
+        policy.uid = id
+        policy.json["metadata", "creationTimestamp"] = .string(now.rfc3339)
+        policy.json["metadata", "generation"] = 1
+        // API servers read JSON as well as protobuf.
+        try await datastore.replaceValue(of: Self.policyKey, with: policy.json.encodedText)
+    }
+}

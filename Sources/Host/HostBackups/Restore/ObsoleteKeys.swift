@@ -1,0 +1,51 @@
+import CorbelAPI
+
+/// Selects what a restore removes from a snapshot before any API server reads it, so that none of it ever acts
+/// (docs/decisions/restore-on-the-host.md). It goes by keys alone, since values may be encrypted.
+public struct ObsoleteKeys: Sendable {
+    /// The prefix of the keys of all objects.
+    static let root = "/registry/"
+    private static let clusterAPIGroups = [
+        APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure, APIGroup.providers,
+    ]
+
+    /// The namespace and the name of the EdgeCluster.
+    let namespace: String
+    let cluster: String
+
+    public init(namespace: String, cluster: String) {
+        self.namespace = namespace
+        self.cluster = cluster
+    }
+
+    /// Returns those of a snapshot's keys that have to be removed.
+    func select(from keys: [String]) -> [String] {
+        func names(below prefix: String) -> [String] {
+            let full = Self.root + prefix
+            return keys.filter { $0.hasPrefix(full) }.map { String($0.dropFirst(full.count)) }
+        }
+        // The API server stores Nodes under their former name.
+        let hosts = names(below: "minions/")
+        let configs = names(below: "\(APIGroup.bootstrap)/\(HostConfig.definition.plural)/\(namespace)/")
+        let secrets = Set(configs.filter(isOfCluster).map { ObjectName.bootstrapSecret($0) })
+        return keys.filter { key in
+            let parts = key.dropFirst(Self.root.count).split(separator: "/").map(String.init)
+            guard let first = parts.first, let name = parts.last, parts.count > 1 else { return false }
+            switch first {
+            case "minions", "csinodes", "masterleases", APIGroup.corbel: return true
+            case "leases": return ["kube-node-lease", "kube-system"].contains(parts[1])
+            // A joining host looks for the datastore's members among the mirror pods.
+            case "pods": return parts[1] == "kube-system" && hosts.contains { name.hasSuffix("-\($0)") }
+            // K3s and RKE2 would refuse a new host that has the name of a former one.
+            case "secrets" where parts[1] == "kube-system" && name.contains(".node-password."): return true
+            case "secrets": return parts[1] == namespace && secrets.contains(name)
+            default:
+                return Self.clusterAPIGroups.contains(first) && parts.count == 4 && parts[2] == namespace
+                    && isOfCluster(name)
+            }
+        }
+    }
+
+    /// Users may have Cluster API objects of their own.
+    private func isOfCluster(_ name: String) -> Bool { name == cluster || name.hasPrefix("\(cluster)-") }
+}

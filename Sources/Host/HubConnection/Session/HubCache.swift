@@ -1,0 +1,74 @@
+import CorbelAPI
+import ResourceClient
+
+/// What a host has read from its hub, and whether it is still current. A response stays current until the host's
+/// session reports a change or ends.
+public struct HubCache: Sendable {
+    enum Query: Sendable, Hashable {
+        case object(ObjectKey)
+        case list(GroupKind, ListOptions)
+    }
+
+    /// One object is a list of one, with the object's version. The only error is `notFound`.
+    typealias Response = Result<ResourceList, StatusError>
+
+    struct Entry: Sendable {
+        var response: Response
+        var isCurrent: Bool
+        /// The uptime of the last use.
+        var lastUse: Duration
+
+        var version: String? { try? response.get().resourceVersion }
+    }
+
+    /// The number of reported changes. A response that was requested at a lower number may be out of date.
+    private(set) var changes = 0
+    /// How often all entries were invalidated.
+    public private(set) var resyncs = 0
+    private var entries: [Query: Entry] = [:]
+    private var hasSession = false
+
+    subscript(query: Query) -> Entry? { entries[query] }
+
+    /// Returns an entry, and keeps it from being evicted.
+    mutating func use(_ query: Query, at uptime: Duration) -> Entry? {
+        entries[query]?.lastUse = uptime
+        return entries[query]
+    }
+
+    /// - Parameter start: The value of ``changes`` before the request was sent.
+    mutating func store(_ response: Response, of query: Query, requestedAfter start: Int, at uptime: Duration) {
+        let entry = Entry(response: response, isCurrent: hasSession && changes == start, lastUse: uptime)
+        let previous = entries.updateValue(entry, forKey: query)
+        guard case .object(let cluster) = query, cluster.kind == EdgeCluster.groupKind,
+            (try? response.get()) != (try? previous?.response.get())
+        else { return }
+        // The hub reports each kind separately, but the link relies on Secrets and updates that are no older than
+        // their cluster.
+        for case .object(let key) in entries.keys where key != cluster && key.kind != EdgeHost.groupKind {
+            entries[.object(key)]?.isCurrent = false
+        }
+    }
+
+    /// Records the version that the hub has reported for an object; `nil` if it is deleted.
+    mutating func record(_ version: String?, of key: ObjectKey) {
+        changes += 1
+        let isSame = version != nil && entries[.object(key)]?.version == version
+        entries[.object(key)]?.isCurrent = isSame
+        invalidateLists(of: key.kind)
+    }
+
+    mutating func invalidateLists(of kind: GroupKind) {
+        for query in entries.keys { if case .list(kind, _) = query { entries[query]?.isCurrent = false } }
+    }
+
+    /// - Parameter hasSession: Whether changes are reported from now on.
+    mutating func invalidateAll(hasSession: Bool) {
+        self.hasSession = hasSession
+        changes += 1
+        resyncs += 1
+        for query in entries.keys { entries[query]?.isCurrent = false }
+    }
+
+    mutating func evict(unusedSince uptime: Duration) { entries = entries.filter { $0.value.lastUse >= uptime } }
+}

@@ -1,0 +1,221 @@
+import APIMachinery
+import CorbelAPI
+import Effects
+import HostStateMachine
+public import HostStorage
+public import Logging
+import ResourceClient
+
+/// Holds the virtual IP of `controlPlaneEndpoint` on the site's leader, so that external clients reach a ready API
+/// server whichever hosts are up.
+///
+/// A DNS name or a host's own address needs no holder. An address that a foreign device uses, such as a load balancer,
+/// is not acquired, unless an earlier leader has recorded it in the lease.
+public struct EndpointController: Sendable {
+    /// The lease's annotation with the address that a leader has acquired.
+    static let annotation = "corbel.dev/endpoint"
+    /// The annotation on that lease with the last term whose leader has acquired and announced the address.
+    static let termAnnotation = "corbel.dev/endpoint-term"
+    /// The longest time for which a host that hands over keeps the address after its term.
+    static let successorTimeout = Duration.seconds(4)
+    /// The time between two checks of the endpoint.
+    private static let interval = Duration.seconds(1)
+    /// The time between two checks whether a foreign device still has the address.
+    private static let conflictInterval = Duration.seconds(10)
+    /// The time after which a leader adds and announces the address again. systemd-networkd removes an address that is
+    /// not its own when it restarts or the cable is pulled, and an announcement may get lost.
+    private static let refreshInterval = Duration.seconds(10)
+
+    let namespace: String
+    let ownAddress: String
+    let effects: HostEffects
+    let directory: SiteDirectory
+    let leadership: SiteLeadership
+    let logger: Logger
+
+    public init(
+        namespace: String, ownAddress: String, effects: HostEffects, directory: SiteDirectory,
+        leadership: SiteLeadership, logger: Logger
+    ) {
+        self.namespace = namespace
+        self.ownAddress = ownAddress
+        self.effects = effects
+        self.directory = directory
+        self.leadership = leadership
+        self.logger = logger
+    }
+
+    private typealias Term = SiteLeadership.Term
+
+    private var address: HeldAddress { HeldAddress(ownAddress: ownAddress, effects: effects, logger: logger) }
+
+    /// Holds the endpoint while this host leads the site, and releases it afterwards. Runs until it is cancelled.
+    func run() async throws {
+        defer { leadership.endHolding() }
+        var conflict: String?
+        var lastFailure: String?
+        while !Task.isCancelled {
+            // This also releases an address that an earlier agent has left. It is retried until it succeeds, since two
+            // hosts may have the address until then.
+            let failure = await address.release()
+            if let failure, failure != lastFailure {
+                logger.warning("cannot release the site's endpoint", metadata: ["error": "\(failure)"])
+            }
+            lastFailure = failure
+            leadership.endHolding()
+            let term = leadership.term
+            if let term, let endpoint = await desiredEndpoint(in: term, holding: nil) {
+                let found = await findConflict(for: endpoint.host, in: term)
+                if let found, found != conflict {
+                    logger.warning(
+                        "waiting until the address of the site's endpoint is free",
+                        metadata: ["endpoint": "\(endpoint)", "error": "\(found)"])
+                }
+                conflict = found
+                // The check takes time: another host may lead by now and have the address.
+                if found == nil, leadership.startHolding(in: term) {
+                    try await hold(endpoint, in: term)
+                    continue
+                }
+            } else {
+                conflict = nil
+            }
+            let pause = conflict == nil ? Self.interval : Self.conflictInterval
+            try await runTogether([
+                { try await effects.time.sleep(for: pause) }, { await leadership.untilChange(from: term) },
+            ])
+        }
+    }
+
+    /// Returns the conflict that prevents acquiring the address. An address that the lease records is not probed: a
+    /// former leader that this host does not know may still reply to ARP requests for it.
+    private func findConflict(for host: String, in term: Term) async -> String? {
+        if await recorded(Self.annotation, in: term) == host { return nil }
+        return await address.conflict(for: host, besides: await directory.servers().map(\.host))
+    }
+
+    /// Returns an annotation of the lease; `nil` also if the site is unreachable.
+    private func recorded(_ annotation: String, in term: Term) async -> String? {
+        do {
+            return try await term.site.get(SiteLeader.lease).annotations[annotation]
+        } catch {
+            logger.debug("cannot read the leader's lease", metadata: ["error": "\(error)"])
+            return nil
+        }
+    }
+
+    /// Records the address in the lease for later leaders, and the term for the previous leader, which waits for it.
+    /// Returns whether the write succeeded.
+    private func record(_ host: String, in term: Term) async -> Bool {
+        let annotations: JSONValue = [Self.annotation: .string(host), Self.termAnnotation: .string("\(term.number)")]
+        do {
+            _ = try await term.site.patch(
+                SiteLeader.lease, .merge, ["metadata": ["annotations": annotations]], subresource: nil,
+                WriteOptions(fieldManager: "corbel-agent"))
+            return true
+        } catch {
+            logger.debug("cannot record the site's endpoint in the lease", metadata: ["error": "\(error)"])
+            return false
+        }
+    }
+
+    /// Holds an endpoint until the term ends, or the site names another one. A host that hands over continues to
+    /// serve it until its successor does.
+    private func hold(_ endpoint: SocketEndpoint, in term: Term) async throws {
+        logger.notice("holding the site's endpoint", metadata: ["endpoint": "\(endpoint)"])
+        try await runTogether([
+            { try await forward(from: endpoint) },
+            {
+                try await runTogether([
+                    { try await keepAddress(of: endpoint, in: term) },
+                    { try await untilEndpointChanges(endpoint, in: term) },
+                    { await leadership.untilChange(from: term) },
+                ])
+                if leadership.isWithdrawn { try await waitForSuccessor(of: term) }
+            },
+        ])
+    }
+
+    /// Acquires the address and refreshes it, until it is cancelled.
+    private func keepAddress(of endpoint: SocketEndpoint, in term: Term) async throws {
+        var isRecorded = false
+        var lastFailure: String?
+        while true {
+            let failure = await address.acquire(endpoint.host)
+            // An interruption by the end of the term is not a failure.
+            try Task.checkCancellation()
+            if let failure, failure != lastFailure {
+                logger.warning(
+                    "cannot acquire the site's endpoint", metadata: ["endpoint": "\(endpoint)", "error": "\(failure)"])
+            }
+            lastFailure = failure
+            if failure == nil, !isRecorded, await record(endpoint.host, in: term) {
+                isRecorded = true
+                try await address.repeatAnnouncement(of: endpoint.host)
+            }
+            try await effects.time.sleep(for: isRecorded ? Self.refreshInterval : Self.interval)
+        }
+    }
+
+    private func untilEndpointChanges(_ endpoint: SocketEndpoint, in term: Term) async throws {
+        repeat {
+            try await effects.time.sleep(for: Self.interval)
+        } while await desiredEndpoint(in: term, holding: endpoint) == endpoint
+    }
+
+    /// Returns when the leader of a later term has the address, or after ``successorTimeout``.
+    private func waitForSuccessor(of term: Term) async throws {
+        try await runTogether([
+            {
+                while await recorded(Self.termAnnotation, in: term).flatMap({ Int($0) }) ?? 0 <= term.number {
+                    try await effects.time.sleep(for: .milliseconds(100))
+                }
+            },
+            {
+                try await effects.time.sleep(for: Self.successorTimeout)
+                logger.warning(
+                    "no other host has acquired the site's endpoint",
+                    metadata: ["timeout": "\(Self.successorTimeout.goNotation)"])
+            },
+        ])
+    }
+
+    /// Returns the endpoint that a leader has to hold; `nil` if there is none. While the site is unreachable, returns
+    /// `held`.
+    private func desiredEndpoint(in term: Term, holding held: SocketEndpoint?) async -> SocketEndpoint? {
+        do {
+            // The site has no cluster before the pivot.
+            let clusters = try await term.site.list(EdgeCluster.self, namespace: namespace)
+            guard let spec = clusters.first?.network?.controlPlaneEndpoint,
+                let host = spec.host, let ip = IPAddress(host), ip != IPAddress(ownAddress)
+            else { return nil }
+            let isHostAddress = await directory.servers().contains { IPAddress($0.host) == ip }
+            return isHostAddress ? nil : SocketEndpoint(host: host, port: spec.port)
+        } catch {
+            logger.debug("cannot read the site's endpoint", metadata: ["error": "\(error)"])
+            return held
+        }
+    }
+
+    /// Forwards connections to the endpoint, until it is cancelled.
+    private func forward(from endpoint: SocketEndpoint) async throws {
+        while true {
+            do {
+                try await effects.balancer.forward(
+                    from: endpoint, isVirtual: true, to: { [directory] in await directory.backends() },
+                    onListening: { _ in })
+            } catch let error as EffectError where error.code == .busy {
+                logger.warning(
+                    "cannot balance the site's endpoint: the local API server must run with --permit-port-sharing=true",
+                    metadata: ["error": "\(error.message)"])
+                // Another attempt would succeed while that API server restarts, and then keep it from starting.
+                return await Signal().wait()
+            } catch let error as EffectError {
+                logger.debug(
+                    "cannot listen on the site's endpoint",
+                    metadata: ["endpoint": "\(endpoint)", "error": "\(error.message)"])
+            }
+            try await effects.time.sleep(for: Self.interval)
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import CorbelAPI
+import Effects
+public import HostStorage
+public import Logging
+
+/// The virtual IP that this host has while it leads its site.
+///
+/// A marker in `/run`, which like the address does not survive a reboot, reveals an address that was not released: a
+/// killed agent cannot release it, and a cancelled one can no longer run programs.
+public struct HeldAddress: Sendable {
+    static let markerPath = "/run/corbel/held-address"
+
+    let ownAddress: String
+    let effects: HostEffects
+    let logger: Logger
+
+    public init(ownAddress: String, effects: HostEffects, logger: Logger) {
+        self.ownAddress = ownAddress
+        self.effects = effects
+        self.logger = logger
+    }
+
+    private var interfaces: NetworkInterfaces { NetworkInterfaces(effects: effects) }
+
+    /// Returns a description of the conflict if a neighbour other than `hosts` has the address. One of `hosts` may be a
+    /// former leader that has not released it yet.
+    func conflict(for address: String, besides hosts: [String]) async -> String? {
+        do {
+            guard let interface = try await interface(with: ownAddress) else { return nil }
+            let holders = try await effects.announcer.holders(of: [address], from: nil, on: interface)
+            if holders.isEmpty { return nil }
+            let known = try await effects.announcer.holders(of: hosts, from: ownAddress, on: interface)
+            let foreign = holders.subtracting(known).sorted().joined(separator: ", ")
+            return foreign.isEmpty
+                ? nil : "\(foreign) on \(interface) has it, and is not a control-plane host of this site"
+        } catch {
+            return "cannot check whether it is free: \(error)"
+        }
+    }
+
+    /// Adds the address to the interface that has the host's own, and announces it to the neighbours. Returns the
+    /// error; `nil` on success.
+    func acquire(_ address: String) async -> String? {
+        do {
+            guard let interface = try await interface(with: ownAddress) else { return "no interface has \(ownAddress)" }
+            try await effects.files.makeDirectory(Self.markerPath.parentDirectory, mode: 0o700)
+            try await effects.files.writeDurably(Self.markerPath, Array(address.utf8), mode: 0o600)
+            let lifetime = address.contains(":") ? Self.deprecated : []
+            try await interfaces.run(["address", "replace", Self.prefixed(address), "dev", interface] + lifetime)
+            try await effects.announcer.announce(address, on: interface)
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    /// Repeats the announcement for five seconds. The previous holder keeps the address until this host has it, and
+    /// its ARP packets lead neighbours back to it in the meantime.
+    func repeatAnnouncement(of address: String) async throws {
+        // `acquire` reports a failure of either call.
+        guard let interface = try? await interface(with: ownAddress) else { return }
+        for milliseconds in [200, 200, 200, 400, 500, 500, 1000, 1000, 1000] {
+            try await effects.time.sleep(for: .milliseconds(milliseconds))
+            try? await effects.announcer.announce(address, on: interface)
+        }
+    }
+
+    /// Releases the address that this agent or an earlier one has acquired. Returns the error, in which case the marker
+    /// stays for the next attempt.
+    public func release() async -> String? {
+        do {
+            guard try await effects.files.exists(Self.markerPath) else { return nil }
+            let address = String(repairing: try await effects.files.read(Self.markerPath, limit: 256))
+            if let interface = try await interface(with: address) {
+                try await interfaces.run(["address", "delete", Self.prefixed(address), "dev", interface])
+                logger.notice("released the site's endpoint", metadata: ["address": "\(address)"])
+            }
+            try await effects.files.remove(Self.markerPath)
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    /// Returns the interface that has an address.
+    private func interface(with address: String) async throws -> String? {
+        try await interfaces.query(["address", "show", "to", address])?.first?["ifname"]?.stringValue
+    }
+
+    private static func prefixed(_ address: String) -> String { address + (address.contains(":") ? "/128" : "/32") }
+
+    /// Keeps the kernel from using the address as a source address; it prefers the IPv6 address with the longest
+    /// prefix. Other datastore members reject connections from an address that is not in the certificate.
+    private static let deprecated = ["preferred_lft", "0"]
+}

@@ -1,0 +1,121 @@
+public import AgentRuntime
+import ClusterControllers
+import ControlLoop
+import ControllerRuntime
+public import CorbelAPI
+import Effects
+public import HostStorage
+public import HubConnection
+public import Logging
+import PKI
+import Providers
+import Provisioning
+import ResourceClient
+
+/// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
+/// from the hub and status to it. A site continues without the link when it is down.
+public struct SiteLeader: Sendable {
+    static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
+
+    let registration: HostRegistrationRecord
+    let effects: HostEffects
+    let hub: HubLink
+    let access: SiteAccess
+    let leadership: SiteLeadership
+    let holder: EndpointController
+    /// Loads the content of a layer.
+    let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
+    let runtime: ComponentRuntime
+    let logger: Logger
+
+    public init(
+        registration: HostRegistrationRecord, effects: HostEffects, hub: HubLink, access: SiteAccess,
+        leadership: SiteLeadership, holder: EndpointController,
+        layerContent: @escaping @Sendable (BlobReference) async throws -> [UInt8], runtime: ComponentRuntime,
+        logger: Logger
+    ) {
+        self.registration = registration
+        self.effects = effects
+        self.hub = hub
+        self.access = access
+        self.leadership = leadership
+        self.holder = holder
+        self.layerContent = layerContent
+        self.runtime = runtime
+        self.logger = logger
+    }
+
+    /// They do nothing on other than control-plane hosts.
+    public var components: [any Component] { [Service("endpoint", holder.run), Service("leader election", campaign)] }
+
+    /// Takes part in the leader election if the host is a control-plane host and has not withdrawn.
+    private func campaign() async throws {
+        guard let certificate = await currentCertificate(), let site = try? await access.administrator(),
+            let withdrawal = leadership.enterElection(at: effects.time.uptime)
+        else { return }
+        defer { leadership.leaveElection() }
+        try await runTogether([{ try await elect(site, until: withdrawal) }, { try await untilReplaced(certificate) }])
+    }
+
+    /// Returns when a renewal has replaced the certificate, or a reset has removed it. A client keeps its certificate,
+    /// so it would lose the lease for good once that expires.
+    private func untilReplaced(_ certificate: [UInt8]) async throws {
+        while await currentCertificate() == certificate { try await effects.time.sleep(for: .seconds(5)) }
+    }
+
+    private func currentCertificate() async -> [UInt8]? { try? await access.administratorCertificate() }
+
+    private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
+        let election = LeaderElector(
+            LeaderElection.Configuration(identity: registration.name, lease: Self.lease), client: site,
+            time: effects.time, random: effects.random, logger: logger)
+        try await election.run(until: withdrawal) { transitions in
+            leadership.startTerm(SiteLeadership.Term(number: transitions, site: site))
+            defer { leadership.endTerm() }
+            // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
+            let term = LeadershipTerm(transitions: transitions)
+            try await runtime.run([Service("site controllers") { try await lead(site, term) }])
+        }
+    }
+
+    private func lead(_ site: any ResourceClient, _ term: LeadershipTerm) async throws {
+        // The leader may be the first host with another version of Corbel.
+        try await SiteKinds(site: site, logger: logger).define()
+        let runner = ControllerRunner(
+            client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
+            name: "corbel-site", logger: logger, reading: Reconcilers.siteQueries,
+            layerContent: { blob in
+                // No reconciler can apply a layer before it has the content.
+                try await SiteRoles.restrictViewers(before: blob, in: registration.namespace, at: site)
+                return try await layerContent(blob)
+            })
+        let publisher = JoinPublisher(
+            namespace: registration.namespace, address: access.directory.ownServer.host, effects: effects, site: site,
+            logger: logger)
+        let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access)
+        let endpoint = EndpointPublisher(
+            host: registration.key, site: site,
+            hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
+        var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
+        link.isSuperseded = { $0.supersedes(hub.assignment, hostCA: registration.caBundle.text) }
+        let components: [any Component] = [
+            publisher, policy, endpoint, LinkController(link: link, hub: hub, time: effects.time),
+            SiteRolesController(site: site),
+            RotationPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger),
+            AccessIssuerController(
+                namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),
+            NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),
+            Service("provisioning") { try await provision(site) },
+        ]
+        try await runTogether([runner.run, { try await runtime.run(components) }])
+    }
+
+    private func provision(_ site: any ResourceClient) async throws {
+        let factory = ProviderFactory(
+            files: effects.files, commands: effects.commands, time: effects.time, random: effects.random,
+            httpClient: { try await hub.externalClient($0, of: $1) })
+        let providers = ProviderAccess(time: effects.time) { try factory.make($0, credentials: $1) }
+        try await SiteProvisioning(namespace: registration.namespace, site: site, access: providers, logger: logger)
+            .run()
+    }
+}

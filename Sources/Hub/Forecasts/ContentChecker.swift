@@ -1,0 +1,130 @@
+public import ContentStore
+public import CorbelAPI
+import FleetRollouts
+public import HostRegistration
+import OCI
+import ObjectChecks
+public import Planning
+public import ResourceClient
+public import Revisions
+
+/// Checks the objects and container images that a revision adds or changes, for plans and for pending updates.
+public struct ContentChecker: Sendable {
+    let client: any ResourceClient
+    let layers: LayerContentCache
+    let registry: any ContentSource
+    public let dryRuns: SiteDryRuns
+    let software: SoftwareChecker
+
+    public init(
+        client: any ResourceClient, layers: LayerContentCache, registry: any ContentSource, dryRuns: SiteDryRuns,
+        software: SoftwareChecker
+    ) {
+        self.client = client
+        self.layers = layers
+        self.registry = registry
+        self.dryRuns = dryRuns
+        self.software = software
+    }
+
+    /// - Parameters:
+    ///   - cluster: The cluster as it is stored, or with a planned spec. Its status is read from the store.
+    ///   - usesSite: Whether to request a dry run at the site.
+    public func check(
+        _ target: ClusterRevision, of cluster: EdgeCluster, usesSite: Bool = true
+    ) async throws -> ContentCheck {
+        let running = try await self.running(in: cluster)
+        let objects = ObjectCheck(from: try await embeddedUnlessLost(running), to: try await layers.embedded(target))
+        let verdicts = try await dryRuns.verdicts(on: usesSite ? objects.dryRunObjects : [], at: cluster.key)
+        var check = objects.result(after: verdicts.map { DryRunVerdict(json: $0) })
+        let missing = try await missingImages(of: target, from: running)
+        if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
+        check.findings += try await missingARM64Images(of: target)
+        check.findings += try await software.findings(of: target, after: running, in: cluster)
+        return check
+    }
+
+    /// Only warns, since the cluster may have no ARM64 host.
+    private func missingARM64Images(of target: ClusterRevision) async throws -> [PreflightFinding] {
+        var findings: [PreflightFinding] = []
+        for case let image? in [target.arm64OSImage, target.arm64KubernetesImage] {
+            guard try await registry.size(ofImage: image, in: target.namespace) == nil else { continue }
+            findings.append(
+                PreflightFinding(
+                    .warns, .platformMismatch, message: "the hub lacks \(image), which ARM64 hosts need",
+                    remedy: "push it with `corbel image push`"))
+        }
+        return findings
+    }
+
+    /// Returns the finding for a plan with a new, quarantined system image. A forecast would keep it after the release.
+    public func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> PreflightFinding?
+    {
+        guard let quarantine = try await client.quarantine(of: target.systemImages, in: cluster.namespace) else {
+            return nil
+        }
+        let images = try await running(in: cluster)?.systemImages
+        guard images != target.systemImages else { return nil }
+        return PreflightFinding(
+            images == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy)
+    }
+
+    /// Requests the report of a site's workloads.
+    public func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads {
+        try await dryRuns.workloads(at: cluster).map { SiteWorkloads(received: $0) }
+            ?? SiteWorkloads(omittedBecause: "it is not connected to the hub, or has not responded")
+    }
+
+    /// Returns the revision that a cluster runs; `nil` if it runs none yet.
+    func running(in cluster: EdgeCluster) async throws -> ClusterRevision? {
+        let stored = try await client.find(EdgeCluster.self, namespace: cluster.namespace, name: cluster.name)
+        guard let name = stored?.currentRevision else { return nil }
+        return try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name)
+    }
+
+    /// Returns the container images that a revision adds and the registry lacks, sorted.
+    func missingImages(of target: ClusterRevision, from running: ClusterRevision?) async throws -> [String] {
+        let known = running?.architectures == target.architectures ? running : nil
+        let added = Set(target.layers.flatMap(\.images)).subtracting(known?.layers.flatMap(\.images) ?? [])
+        let platforms = target.architectures.map(\.platform)
+        var missing: [String] = []
+        for image in added.sorted() {
+            if try await lacks(image, for: platforms, in: target.namespace) { missing.append(image) }
+        }
+        return missing
+    }
+
+    /// A restored hub may lack the layers of the running revision. All objects then count as new.
+    private func embeddedUnlessLost(_ revision: ClusterRevision?) async throws -> ClusterRevision? {
+        guard let revision else { return nil }
+        do {
+            return try await layers.embedded(revision)
+        } catch let error as StatusError where error.reason == .notFound {
+            return nil
+        }
+    }
+
+    private func lacks(_ name: String, for platforms: [String], in project: String) async throws -> Bool {
+        guard let image = ImageReference(name), let repository = image.mirror(in: project) else { return true }
+        guard let root = try await registry.manifest(image.manifest, in: repository) else { return true }
+        for entry in root.manifests where entry.isFor(platforms) {
+            if try await registry.manifest(.digest(entry.digest), in: repository) == nil { return true }
+        }
+        return false
+    }
+
+    private static func finding(
+        missing images: [String], from target: ClusterRevision, of cluster: EdgeCluster
+    ) -> PreflightFinding {
+        let names = images.prefix(3).joined(separator: ", ") + (images.count > 3 ? " and \(images.count - 3) more" : "")
+        let missing = Set(images)
+        let layers = target.layers.filter { !missing.isDisjoint(with: $0.images) }.map(\.name).joined(separator: ", ")
+        let push =
+            "push a bundle with the images: `corbel bundle create`, then `corbel bundle push`; if no host pulls an "
+            + "image, add it to pack.content.excludeImages in the values of its layer (\(layers))"
+        return PreflightFinding(
+            cluster.isAirGapped ? .blocks : .warns, .containerImageMissing,
+            message: "the hub's registry lacks container images: \(names)",
+            remedy: cluster.isAirGapped ? push : "unless the hosts have them or reach their registries, \(push)")
+    }
+}

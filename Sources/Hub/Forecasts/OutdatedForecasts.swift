@@ -1,0 +1,76 @@
+import APIMachinery
+import ContentStore
+import ControllerRuntime
+import CorbelAPI
+public import Effects
+public import Logging
+public import ResourceClient
+
+/// Removes the forecast of a pending update once what it lacked is there, so that ``ForecastService`` makes a new one:
+/// images have been pushed, or a site that was unreachable is back and can report its workloads.
+public struct OutdatedForecasts: Sendable {
+    let client: any ResourceClient
+    let checker: ContentChecker
+    let time: any TimeSource
+    let logger: Logger
+
+    public init(client: any ResourceClient, checker: ContentChecker, time: any TimeSource, logger: Logger) {
+        self.client = client
+        self.checker = checker
+        self.time = time
+        self.logger = logger
+    }
+
+    /// Runs until it is cancelled.
+    public func run() async throws {
+        try await runPeriodically(to: "check forecasts", every: .seconds(60), time: time, logger: logger, pass)
+    }
+
+    private func pass() async throws {
+        let errors = ObjectErrors(of: "corbel-forecast", client: client, time: time, logger: logger)
+        try await client.forEachObject(of: EdgeCluster.groupKind) { object in
+            let cluster = EdgeCluster(object)
+            let names = cluster.openUpdates
+            for update in try await client.find(ClusterUpdate.self, namespace: cluster.namespace, names: names) {
+                try await errors.isolating(update, to: "check whether the forecast is current") {
+                    guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { return }
+                    let options = WriteOptions(fieldManager: "corbel-forecast")
+                    _ = try await client.patch(
+                        update.key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
+                }
+            }
+        }
+    }
+
+    private func isOutdated(_ update: ClusterUpdate, of cluster: EdgeCluster) async throws -> Bool {
+        let reasons = (update.forecast?.findings ?? []).map { $0.reason }
+        if reasons.contains(.imageMissing) || reasons.contains(.kubernetesImageMissing),
+            try await hasHostImages(of: update)
+        {
+            return true
+        }
+        if reasons.contains(.healthUnknown), reasons.contains(.workloadsUnknown) {
+            return !(cluster.health?.findings ?? []).contains { $0.reason == .siteUnreachable }
+        }
+        let findings = update.forecast?.contentCheck?.findings ?? []
+        guard cluster.isAirGapped, findings.contains(where: { $0.reason == .containerImageMissing }),
+            let target = try await client.find(
+                ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
+        else { return false }
+        return try await checker.missingImages(of: target, from: checker.running(in: cluster)).isEmpty
+    }
+
+    /// Whether the registry has the system image and the Kubernetes image that the forecast has found missing.
+    private func hasHostImages(of update: ClusterUpdate) async throws -> Bool {
+        let project = update.namespace
+        guard let target = try await client.find(ClusterRevision.self, namespace: project, name: update.toRevision)
+        else { return false }
+        for finding in update.forecast?.findings ?? []
+        where finding.reason == .imageMissing || finding.reason == .kubernetesImageMissing {
+            for image in finding.reason == .imageMissing ? target.systemImages : target.kubernetesImages {
+                guard try await checker.registry.size(ofImage: image, in: project) != nil else { return false }
+            }
+        }
+        return true
+    }
+}
