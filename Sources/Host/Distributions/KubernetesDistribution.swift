@@ -111,9 +111,8 @@ public protocol KubernetesDistribution: Sendable {
     /// Whether the distribution implements ``rotate(_:to:with:)``.
     var rotatesCAs: Bool { get }
 
-    /// Gives a running node the CAs and keys of a point in a rotation, and restarts what reads them. Nothing restarts
-    /// if the node has them already.
-    func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> [HostStep]
+    /// Returns the steps that give a running node the CAs and keys of a point in a rotation.
+    func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> RotationPlan
 
     /// Stops Kubernetes and wipes its data. The host keeps its own identity.
     func reset(_ node: NodeSpecification) -> [HostStep]
@@ -124,7 +123,7 @@ extension KubernetesDistribution {
 
     public var rotatesCAs: Bool { false }
 
-    public func rotate(_: NodeSpecification, to _: CARotation, with _: RotationKeys) throws -> [HostStep] {
+    public func rotate(_: NodeSpecification, to _: CARotation, with _: RotationKeys) throws -> RotationPlan {
         throw StatusError(.invalid, "Corbel cannot rotate the CAs of \(name)")
     }
 

@@ -44,7 +44,7 @@ struct RotationKeysTests {
             clusterName: "shop", nodeName: "a", address: "10.0.0.11", role: .controlPlane, kubernetesVersion: "1.33.6",
             endpointHost: "10.0.0.10", podCIDR: "100.64.0.0/18", serviceCIDR: "100.64.64.0/18")
         func names(_ step: CARotation.Step) throws -> [String] {
-            try Kubeadm().rotate(node, to: CARotation(generation: 1, step: step), with: Self.keys(1)).map(\.name)
+            try Kubeadm().rotate(node, to: CARotation(generation: 1, step: step), with: Self.keys(1)).first.map(\.name)
         }
         let rewrite = "encrypt all Secrets with the new key"
         #expect(try names(.complete).prefix { !$0.hasPrefix("write ") }.contains(rewrite))

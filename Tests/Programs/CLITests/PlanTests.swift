@@ -56,6 +56,19 @@ struct PlanTests {
         }
     }
 
+    @Test("A CA rotation starts with its first step, and does not take another change along")
+    func plansRotation() async throws {
+        try await withCluster { hub, _ in
+            let shown = try await hub.corbel("cluster", "rotate-ca", "site", "--dry-run")
+            #expect(shown.code == 0 && shown.results.contains("rotation 1, step Trust"), "\(shown)")
+            let refused = try await hub.corbel("cluster", "rotate-ca", "site", "--yes")
+            #expect(refused.code == 1 && refused.progress.contains("pass --downtime"), "\(refused)")
+            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile(maxPods: 50))
+            let mixed = try await hub.corbel("cluster", "rotate-ca", "site", "--yes", "--downtime")
+            #expect(mixed.code == 1 && mixed.progress.contains("has another change"), "\(mixed)")
+        }
+    }
+
     @Test("The plan of a cluster that is still being created says so")
     func reportsProvisioningCluster() async throws {
         try await withCluster { hub, cluster in

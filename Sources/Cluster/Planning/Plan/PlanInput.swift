@@ -94,7 +94,11 @@ struct PlanInput: Sendable {
             objects.append(Unstructured(registry))
             if let secret = registry.secretName.flatMap({ projectSecrets[$0] }) { objects.append(Unstructured(secret)) }
         }
-        return PlanRequest(cluster: input.cluster, objects: objects, newestKubernetes: input.newestKubernetes)
+        // The next step of a CA rotation depends on these.
+        var described = input.cluster
+        described.currentRevision = before?.currentRevision
+        described.latestRevision = before?.latestRevision
+        return PlanRequest(cluster: described, objects: objects, newestKubernetes: input.newestKubernetes)
     }
 
     private func resolved() async throws -> ResolvedRevision {

@@ -30,9 +30,20 @@ public struct RotationRequest: Sendable {
             throw UserFacingError("\(name) is still being created, and gets new keys anyway")
         }
         let reached = cluster.currentSettings?.caRotation ?? CARotation()
-        let generation =
-            reached.step == .complete ? max(reached.generation + 1, cluster.caRotation.generation) : reached.generation
+        var generation = reached.step == .complete ? cluster.caRotation.generation : reached.generation
+        if reached.step == .complete, generation <= reached.generation {
+            // The site still has the keys of a rotation that was reverted, and they may have been stolen since.
+            var options = ListOptions(namespace: namespace)
+            options.labelSelector = "\(WellKnown.clusterName)=\(name)"
+            let revisions = try await client.list(ClusterRevision.groupKind, options).items
+            generation = (revisions.map { ClusterRevision($0).settings.caRotation.generation }.max() ?? 0) + 1
+        }
         self.init(of: cluster, toward: CARotation(generation: generation, step: step))
+    }
+
+    /// Whether the request starts a rotation after one that has completed.
+    public var startsAnother: Bool {
+        reached.generation > 0 && reached.step == .complete && cluster.caRotation.generation <= reached.generation
     }
 
     /// The point that this request takes the cluster to.

@@ -13,40 +13,56 @@ extension Kubeadm {
 
     public var rotatesCAs: Bool { true }
 
-    public func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> [HostStep] {
-        func file(_ name: String, _ text: String) -> HostFile {
-            let isPublic = name.hasSuffix(".crt") || name.hasSuffix(".pub")
-            return HostFile(path: "\(Self.certificateDirectory)/\(name)", text: text, mode: isPublic ? 0o644 : 0o600)
-        }
+    public func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> RotationPlan {
         let contents = keys.files(at: point)
-        let wanted = contents.sorted { $0.key < $1.key }.map { file($0.key, $0.value) }
-        let copy = file(RotationKeys.file, keys.json.encodedText)
-        var steps = [HostStep("save the keys of the rotation", .writeFile(copy), unless: [.fileIs(copy)])]
+        let wanted = contents.sorted { $0.key < $1.key }.map { Self.file($0.key, $0.value) }
+        let copy = Self.file(RotationKeys.file, keys.json.encodedText)
         let retires = point.step == .complete && point.generation == keys.generation
-        if retires, let text = contents[Hardening.encryptionFile] {
-            steps.append(
-                HostStep(
-                    "encrypt all Secrets with the new key", .rewriteSecrets(generation: point.generation),
-                    unless: [.fileIs(file(Hardening.encryptionFile, text))]))
+        let (bundle, isControlPlane) = (contents["ca.crt"] ?? "", node.role == .controlPlane)
+        let isUnfinished = HostCondition.fileExists(Self.pendingPath)
+        func whileUnfinished(_ steps: [HostStep]) -> [HostStep] {
+            steps.map { step in
+                var step = step
+                step.onlyIf.insert(isUnfinished, at: 0)
+                return step
+            }
         }
+
+        var first = [HostStep("save the keys of the rotation", .writeFile(copy), unless: [.fileIs(copy)])]
+        if retires, isControlPlane { first += encryptSecrets(with: keys) }
         let begin = HostStep.Operation.writeFile(HostFile(path: Self.pendingPath, content: []))
-        steps += wanted.map { HostStep("record that \($0.path) changes", begin, unless: [.fileIs($0)]) }
-        let bundle = contents["ca.crt"] ?? ""
-        let activation =
-            node.role == .controlPlane
-            ? try activateOnControlPlane(node, bundle: bundle, retires: retires)
-            : activateOnWorker(bundle: bundle)
-        let changes = wanted.map { HostStep("write \($0.path)", .writeFile($0)) } + activation
-        steps += changes.map { step in
-            var step = step
-            step.onlyIf.insert(.fileExists(Self.pendingPath), at: 0)
-            return step
-        }
+        first += wanted.map { HostStep("record that \($0.path) changes", begin, unless: [.fileIs($0)]) }
+        let writes = wanted.map { HostStep("write \($0.path)", .writeFile($0)) }
+        first += whileUnfinished(
+            isControlPlane ? try restartControlPlane(node, after: writes) : writes + restartWorker(bundle: bundle))
+
+        var last = isControlPlane ? whileUnfinished(publish(bundle, of: node, retires: retires)) : []
         // A worker's certificate from either CA is accepted until the rotation completes.
-        if node.role == .worker, point.step == .use { steps += replaceKubeletCertificate }
-        let end = HostStep(
-            "record that the keys are in use", .remove(path: Self.pendingPath), onlyIf: [.fileExists(Self.pendingPath)])
-        return steps + [end]
+        if !isControlPlane, point.step == .use { last += replaceKubeletCertificate }
+        last += whileUnfinished([HostStep("record that the keys are in use", .remove(path: Self.pendingPath))])
+        return RotationPlan(isUnfinished: isUnfinished, first: first, last: last)
+    }
+
+    private static func file(_ name: String, _ text: String) -> HostFile {
+        let isPublic = name.hasSuffix(".crt") || name.hasSuffix(".pub")
+        return HostFile(path: "\(certificateDirectory)/\(name)", text: text, mode: isPublic ? 0o644 : 0o600)
+    }
+
+    /// Makes sure that no Secret needs the old key any more.
+    private func encryptSecrets(with keys: RotationKeys) -> [HostStep] {
+        func isAt(_ step: CARotation.Step) -> HostCondition {
+            let files = keys.files(at: CARotation(generation: keys.generation, step: step))
+            return .fileIs(Self.file(Hardening.encryptionFile, files[Hardening.encryptionFile] ?? ""))
+        }
+        let refusal = "echo 'this host has not taken the step Use' >&2; exit 1"
+        return [
+            HostStep(
+                "check that the new key encrypts", .shell(refusal, timeout: HostStep.commandTimeout),
+                unless: [isAt(.use), isAt(.complete)]),
+            HostStep(
+                "encrypt all Secrets with the new key", .rewriteSecrets(generation: keys.generation),
+                unless: [isAt(.complete)]),
+        ]
     }
 
     /// Appends the cross-signed CA to the API server's certificate, which kubeadm writes without it.
@@ -58,15 +74,24 @@ extension Kubeadm {
             onlyIf: [.fileHasContent(cross), .shell("[ $(grep -c 'BEGIN CERTIFICATE' \(certificate)) = 1 ]")])
     }
 
-    private func activateOnControlPlane(_ node: NodeSpecification, bundle: String, retires: Bool) throws -> [HostStep] {
+    /// No step needs an API server, and none fails if etcd stays down: a later step may have to repair its manifest.
+    private func restartControlPlane(_ node: NodeSpecification, after writes: [HostStep]) throws -> [HostStep] {
+        let quorum = HostStep(
+            "wait until etcd keeps its quorum without this member",
+            .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout))
         // Unlike its certificates, etcd reads its CAs only when it starts.
         let etcd = [
             HostStep("restart etcd", .shell(Self.stop("etcd"), timeout: Self.stepTimeout)),
             HostStep(
                 "wait for the etcd member to vote",
-                .waitFor(.datastoreMemberVotes(node.nodeName), timeout: Self.stepTimeout)),
+                .waitFor(.datastoreMemberVotes(node.nodeName), timeout: HostStep.commandTimeout), mayFail: true),
         ]
-        var steps = try renewCertificates(node, then: etcd) + [waitForLocalAPIServer, publish(bundle, of: node)]
+        return try [quorum] + writes + renewCertificates(node, then: etcd)
+    }
+
+    private func publish(_ bundle: String, of node: NodeSpecification, retires: Bool) -> [HostStep] {
+        // Another API server may still sign the tokens of this host's pods with the old key.
+        var steps = [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) + [updateClusterInfo(bundle, of: node)]
         if retires {
             // The API servers add their CAs to this ConfigMap and never remove one, but they create it again.
             let name = "extension-apiserver-authentication"
@@ -77,7 +102,7 @@ extension Kubeadm {
     }
 
     /// `kubeadm join` takes the cluster's CAs from the ConfigMap `cluster-info`.
-    private func publish(_ bundle: String, of node: NodeSpecification) -> HostStep {
+    private func updateClusterInfo(_ bundle: String, of node: NodeSpecification) -> HostStep {
         let cluster: JSONValue = [
             "server": .string("https://\(node.balancer)"),
             "certificate-authority-data": .string(Base64.encode(Array(bundle.utf8))),
@@ -97,7 +122,7 @@ extension Kubeadm {
         .run(["kubectl", "--kubeconfig=\(layout.adminKubeconfig)"] + words, timeout: HostStep.commandTimeout)
     }
 
-    private func activateOnWorker(bundle: String) -> [HostStep] {
+    private func restartWorker(bundle: String) -> [HostStep] {
         let data = Base64.encode(Array(bundle.utf8))
         return [
             HostStep(

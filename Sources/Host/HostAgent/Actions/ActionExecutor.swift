@@ -179,33 +179,44 @@ public struct ActionExecutor: Sendable {
         // A new system must not leave FIPS mode. In agent mode, no rollback could bring it back.
         if occasion != .start, node.requiresFIPS, state.osImage != AgentMode.systemURI { try await confirmFIPSMode() }
         if occasion != .start { try await confirmVersion(node) }
-        if occasion == .repair { return try await repair(node) }
         let restarts = occasion != .task(restartsNode: false)
-        let list = try node.distribution.configure(node.specification, restartsNode: restarts)
-        // A start during a task has the settings from before that task.
-        let rotation = occasion == .start ? [] : try await rotationSteps(of: node)
-        // A rollback has to repair the keys before anything waits for the API server.
-        try await rotate(node, by: rotation)
-        try await change(node.specification.role, by: list, with: steps)
-        try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+        try await rotating(node, at: occasion) {
+            if occasion == .repair { return try await repair(node) }
+            let list = try node.distribution.configure(node.specification, restartsNode: restarts)
+            try await change(node.specification.role, by: list, with: steps)
+            try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+        }
     }
 
-    private func rotationSteps(of node: NodeSettings) async throws -> [HostStep] {
+    /// Gives the node the CAs and keys of its revision, around the steps that apply its other settings.
+    private func rotating(
+        _ node: NodeSettings, at occasion: ConfigurationOccasion, _ configure: () async throws -> Void = {}
+    ) async throws {
+        guard let plan = try await rotationPlan(of: node, isRequired: occasion != .start) else {
+            return try await configure()
+        }
+        // A start during a task has the settings from before that task, so it only completes what was interrupted.
+        if occasion == .start, try await !steps.conditions.holds(plan.isUnfinished) { return try await configure() }
+        if try await steps.isDue(anyOf: plan.first) {
+            // Requests on the leader's open connection hang while its datastore member restarts.
+            try await handover?.handOver(stayingOutFor: .zero) {}
+            try await change(node.specification.role, by: plan.first, with: steps)
+        }
+        try await configure()
+        // The configuration is rendered again after a repair.
+        if occasion == .repair, try await !steps.conditions.holds(.localAPIServerReady) { return }
+        try await change(node.specification.role, by: plan.last, with: steps)
+    }
+
+    private func rotationPlan(of node: NodeSettings, isRequired: Bool) async throws -> RotationPlan? {
         let path = "\(node.distribution.joinMaterial.directory)/\(RotationKeys.file)"
-        let stored = (try? JSONValue(parsing: await effects.files.read(path, limit: 256 << 10)))
+        let stored = try? JSONValue(parsing: await effects.files.read(path, limit: 256 << 10))
         let point = node.caRotation
         let keys = RotationKeys.select(
             for: point, published: node.rotationKeys, stored: stored.flatMap(RotationKeys.init(json:)))
         if let keys { return try node.distribution.rotate(node.specification, to: point, with: keys) }
-        guard point.step != .complete else { return [] }
+        guard isRequired, point.step != .complete else { return nil }
         throw HostFailure(.unavailable, "the site's leader has not published the keys of \(point.text) yet")
-    }
-
-    private func rotate(_ node: NodeSettings, by list: [HostStep]) async throws {
-        guard try await steps.isDue(anyOf: list) else { return }
-        // Requests on the leader's open connection hang while its datastore member restarts.
-        try await handover?.handOver(stayingOutFor: .zero) {}
-        try await change(node.specification.role, by: list, with: steps)
     }
 
     private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
@@ -296,7 +307,7 @@ public struct ActionExecutor: Sendable {
                 try await joining { try await steps.run(list) }
             }
             // The host has the keys of the leader or of a snapshot, which may be a step ahead of its revision.
-            try await rotate(node, by: rotationSteps(of: node))
+            try await rotating(node, at: .task(restartsNode: true))
         case .upgradeKubernetes(let from, let to, let fromNewSlot):
             try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)
         case .undoUpgrade(let from, let to):

@@ -76,7 +76,10 @@ struct StepRunner: Sendable {
                 try await effects.files.writeDurably(target, bundle.blocks.first?.bytes ?? [], mode: 0o644)
             case .set(let field, let value, let path): try await set(field, to: value, inKubeconfig: path)
             case .rewriteSecrets(let generation):
-                try await conditions.site.administrator()?.rewriteSecrets(generation: generation)
+                guard let administrator = try await conditions.site.administrator() else {
+                    throw HostFailure(.notFound, "the host has no kubeconfig of the administrator")
+                }
+                try await administrator.rewriteSecrets(generation: generation)
             case .makeDirectory(let path, let mode): try await effects.files.makeDirectory(path, mode: UInt16(mode))
             case .remove(let path): try await effects.files.remove(path)
             case .run(let words, let timeout): try await command(words, timeout)

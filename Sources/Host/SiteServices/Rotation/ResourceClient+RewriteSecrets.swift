@@ -7,17 +7,21 @@ extension ResourceClient {
     public func rewriteSecrets(generation: Int) async throws {
         var options = ListOptions()
         options.limit = 20
+        // The token that continues a list expires after some minutes.
+        var keys: [ObjectKey] = []
         repeat {
             let page = try await list(Secret.groupKind, options)
-            for item in page.items { try await rewrite(item.key, generation: generation) }
+            keys += page.items.map(\.key)
             options.continueToken = page.continueToken
         } while !options.continueToken.isEmpty
+        for key in keys { try await rewrite(key, generation: generation) }
     }
 
     private func rewrite(_ key: ObjectKey, generation: Int) async throws {
         let annotation = "corbel.dev/ca-rotation"
         guard var secret = try await find(key).map({ Secret($0) }) else { return }
-        if secret.type == "kubernetes.io/service-account-token", secret.annotation(annotation) != "\(generation)" {
+        let isToken = secret.type == "kubernetes.io/service-account-token" && secret.json["immutable"] != true
+        if isToken, secret.annotation(annotation) != "\(generation)" {
             // kube-controller-manager fills in a missing token.
             secret.encodedData["token"] = nil
             secret.annotations[annotation] = "\(generation)"

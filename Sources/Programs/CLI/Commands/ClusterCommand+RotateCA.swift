@@ -19,7 +19,7 @@ extension ClusterCommand {
                 the old keys, and every earlier kubeconfig stops working.
 
                 The command shows the plan of each update and asks for confirmation. After an interruption, repeat \
-                the command: it continues the rotation. Only a cluster whose rotation is complete starts another one.
+                the command: it continues the rotation.
 
                   corbel cluster rotate-ca site --dry-run
                   corbel cluster rotate-ca site
@@ -46,6 +46,9 @@ extension ClusterCommand {
             transform: { try DurationArgument($0) })
         var timeout: DurationArgument?
 
+        @Flag(help: "Start another rotation, after one that has completed.")
+        var again = false
+
         @Flag(help: "Only show the plan of the next step.")
         var dryRun = false
 
@@ -60,7 +63,9 @@ extension ClusterCommand {
                 let first = try await RotationRequest(
                     of: name, in: connection.namespace, until: until ?? .complete, connection.client)
                 var request = first
-                while request.reached < first.goal {
+                // The last step may have completed after an earlier command had ended.
+                let isDone = first.startsAnother && !again
+                while !isDone, request.reached < first.goal {
                     let plan = try await request.plan(
                         connection.client, connection.planning, images: connection.images, now: context.time.now)
                     if dryRun {
@@ -75,7 +80,8 @@ extension ClusterCommand {
                     isComplete
                     ? "Get a new kubeconfig with `corbel kubeconfig \(name)`, and take a snapshot.\n"
                     : "To continue, run `corbel cluster rotate-ca \(name)`.\n"
-                let text = "\(name) has reached \(request.reached.text).\n" + hint
+                let more = isDone ? "To start another rotation, pass --again.\n" : ""
+                let text = "\(name) has reached \(request.reached.text).\n" + hint + more
                 context.terminal.writeResult(options.output.render(["caRotation": request.reached.json], text: text))
                 return 0
             }
