@@ -16,6 +16,7 @@ struct ImageFallbackTests {
         for host in world.site.snapshot.list(HostMachine.self) {
             world.site.change(HostMachine.self, host.name) {
                 $0.imageAtHub = Self.previous
+                $0.running?.kubernetesImage = "kubernetes@\(Self.previous)"
                 $0.json["status", "slots"] = [
                     "booted": "B", "a": ["digest": .string(Self.previous), "version": "0.9.0", "state": "Complete"],
                 ]

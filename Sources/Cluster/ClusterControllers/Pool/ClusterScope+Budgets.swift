@@ -85,7 +85,8 @@ extension ClusterScope {
             return isOverdue ? .stalled : .disrupted
         }
         let cordonedBy: ClusterUpdate? = view.node?.annotation(Annotation.cordonedBy).flatMap { find($0) }
-        if cordonedBy?.isFinal == false { return .cordoned }
+        let isFallback = view.node?.annotation(Annotation.cordonedBy) == ImageFallbackReconciler.author
+        if cordonedBy?.isFinal == false || isFallback { return .cordoned }
         guard view.node?.isReady == true else { return .unready }
         return view.isInMaintenance ? .maintenance : .available
     }

@@ -15,7 +15,10 @@ import Disruption
 /// The host keeps its previous image only if that reaches the hub. It is a control-plane host, because those relay for
 /// their neighbours, so that the hub can then update all hosts to a corrected image.
 public struct ImageFallbackReconciler: Reconciler {
-    public let name = "image-fallback"
+    /// The author of its cordon.
+    static let author = "image-fallback"
+
+    public let name = Self.author
     public var primary: GroupKind { Cluster.groupKind }
     public var predicate: ChangePredicate { .spec }
 
@@ -36,7 +39,8 @@ public struct ImageFallbackReconciler: Reconciler {
         let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
         guard let cluster = scope.cluster, !cluster.isDeleting, scope.hasWorkloadAPI else { return .done }
         let hosts = scope.hostMachines.filter { $0.role == .controlPlane && $0.hasJoined && !$0.isDeleting }
-        let isCutOff = !hosts.contains { $0.imageAtHub == $0.running?.osDigest }
+        // The control plane may reach the hub through a worker.
+        let isCutOff = !scope.hostMachines.contains { $0.imageAtHub == $0.running?.osDigest }
         let marked = hosts.first { $0.annotation(Annotation.imageFallback) != nil }
         guard let host = marked ?? (isCutOff ? hosts.first { $0.previousSystem != nil } : nil) else { return .done }
         var decision = Decision()
@@ -47,7 +51,7 @@ public struct ImageFallbackReconciler: Reconciler {
         var state = ImageFallback(of: host, now: now)
         var changed = host
         if isWanted, !state.isTried, !scope.isPaused(cluster), let target = host.previousSystem,
-            now >= state.since + scope.updatePolicy.fallbackAfter, isAllowed(on: host, in: scope, now: now)
+            now >= state.since + scope.updatePolicy.fallbackAfter, isAllowed(on: host, in: scope, now: now, &decision)
         {
             advance(&changed, to: target, &state, in: scope, now: now, &decision)
         } else {
@@ -62,14 +66,18 @@ public struct ImageFallbackReconciler: Reconciler {
         return decision.outcome
     }
 
-    private func isAllowed(on host: HostMachine, in scope: ClusterScope, now: Timestamp) -> Bool {
-        let windows = scope.edgeCluster?.maintenanceWindows
+    private func isAllowed(on host: HostMachine, in scope: ClusterScope, now: Timestamp, _ decision: inout Decision) -> Bool {
+        let opening = scope.edgeCluster?.maintenanceWindows?.opening(at: now, lasting: scope.validateLimit) ?? now
         // The plan of the update has announced this restart together with its own.
         let restart = PoolBudget.Operation.restart(update: host.key, allowsDowntime: true)
-        return host.canTakeUpdateTask && scope.activeUpdate == nil && scope.maintenance(of: host) == nil
-            && windows?.opening(at: now, lasting: scope.validateLimit) ?? now == now
-            && scope.controlPlaneBudget(now: now).verdict(on: restart, of: host.hostName).wait == nil
-            && (host.hasFallbackTask || ProbeGate(scope).wait(before: host.hostName, now: now) == nil)
+        guard host.canTakeUpdateTask, scope.activeUpdate == nil, scope.maintenance(of: host) == nil, opening == now,
+            scope.controlPlaneBudget(now: now).verdict(on: restart, of: host.hostName).wait == nil
+        else { return false }
+        // The drain itself may make a probe fail. The site polls probes only while something waits for one.
+        let isCordoned = scope.node(ofHost: host.hostName)?.annotation(Annotation.cordonedBy) == name
+        guard !isCordoned, let wait = ProbeGate(scope).wait(before: host.hostName, now: now) else { return true }
+        decision.wait(wait)
+        return false
     }
 
     private func advance(
@@ -138,7 +146,8 @@ extension HostMachine {
 
     /// What the host runs, but with the image in its other slot; `nil` unless it has last reached the hub with that.
     fileprivate var previousSystem: HostState? {
-        guard var state = self.running, let slots = self.slots, let other = slots.booted == .a ? slots.b : slots.a,
+        // Without a Kubernetes image, the other slot may have an older Kubernetes.
+        guard var state = self.running, state.kubernetesImage != nil, let slots = self.slots, let other = slots.booted == .a ? slots.b : slots.a,
             other.state == .complete, other.digest == self.imageAtHub, other.digest != state.osDigest,
             !self.failedImages.contains(other.digest)
         else { return nil }

@@ -44,9 +44,9 @@ public struct Preflight: Sendable, Hashable {
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter
         fallback =
-            impact == .repave && delay > .zero
+            impact == .repave && delay > .zero && !target.kubernetesImages.isEmpty
             ? "if no host reaches the hub with the new OS image for \(delay.goNotation), one control-plane host "
-                + "reboots once to try its previous image (spec.update.fallbackAfter)" : nil
+                + "reboots into its previous image, and back if that does not help (spec.update.fallbackAfter)" : nil
         window = AwaitedWindow(
             before: impact ?? .noOp, changesSettings: awaitsApproval && !plan.diff.settings.isEmpty, in: cluster,
             after: updates, now: now)
