@@ -1,4 +1,5 @@
 public import APICore
+import Digests
 
 /// A hub's statement of which CAs its hosts have to trust, and of the key that signs its revisions from then on.
 ///
@@ -27,6 +28,16 @@ public struct KeyAnnouncement: Sendable, Hashable {
         return Array("corbel.dev key announcement v1\n".utf8) + content.encoded
     }
 
+    /// Returns what identifies a list of announcements; `nil` for an empty one.
+    public static func digest(of announcements: [KeyAnnouncement]) -> String? {
+        announcements.isEmpty ? nil : SHA256Digest.hexadecimal(of: JSONValue.array(announcements.map(\.json)).encoded)
+    }
+
+    /// The key that signs revisions from this announcement on.
+    public var revisionKey: SignatureVerifier? {
+        try? SignatureVerifier(pem: PEM(text: json["revisionKey"]?.stringValue ?? ""))
+    }
+
     /// Returns what a host trusts after the announcements, oldest first. It skips those that its key has not signed,
     /// and keeps the CAs that they do not mention, such as that of a custom certificate.
     public static func following(
@@ -38,7 +49,7 @@ public struct KeyAnnouncement: Sendable, Hashable {
             let json = announcement.json
             let signature = Base64.decode(json["signature"]?.stringValue ?? "") ?? []
             guard key.isValid(signature, for: announcement.signedBytes),
-                let next = try? SignatureVerifier(pem: PEM(text: json["revisionKey"]?.stringValue ?? ""))
+                let next = announcement.revisionKey
             else { continue }
             let retired = (json["retired"]?.stringList ?? []).map { compact(PEM(text: $0)) }
             let known = cas.map(compact)

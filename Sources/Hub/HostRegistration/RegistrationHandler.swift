@@ -45,8 +45,8 @@ public struct RegistrationHandler: RequestHandler {
     let budget: HostWriteBudget
     private let revisionKey: PEM
     let sessions: HostSessions
-    /// The number of the hub's announcements of new keys.
-    public var keyAnnouncements = 0
+    /// The digest of the hub's announcements of new keys; `nil` if it has made none.
+    public var keyAnnouncements: String?
     /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
     private let tokenAccess = AsyncSemaphore(width: 1)
     /// Limits concurrent searches through all namespaces. Each costs a read for every namespace, and any client

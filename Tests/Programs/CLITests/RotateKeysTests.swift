@@ -41,6 +41,8 @@ struct RotateKeysTests {
             }
             _ = try await hub.corbel("system", "rotate-keys", "--finish", "--abandon", "default/away", "--without-backup")
             _ = try await restarted(after: second)
+            try await hub.write("between", second)
+            #expect(try await hub.corbel("system", "status", "--kubeconfig", "between").code == 0)
             for (name, old) in zip(names, before) { #expect(try await (read(name) == old) == (name == "pki/hosts.pem")) }
             #expect(try await hub.corbel("system", "rotate-keys").results.contains("No rotation is in progress"))
             #expect(try await hub.corbel("system", "status", "--kubeconfig", "old").code == 1)

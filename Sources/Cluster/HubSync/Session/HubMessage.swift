@@ -6,7 +6,7 @@ public import CorbelAPI
 ///     {"type": "host", "resourceVersion", "task"?, "restore"?, "fenced"?, "move"?, "requests"?}
 ///     {"type": "changed", "kind", "namespace", "name", "resourceVersion"?}
 ///     {"type": "resync"}
-///     {"type": "keys", "announcements"}
+///     {"type": "keys", "digest"}
 ///     {"type": "connect", "cluster", "id"}
 ///     {"type": "dryRun", "id"}
 ///
@@ -20,8 +20,8 @@ public enum HubMessage: Sendable, Hashable {
     case changed(ObjectKey, resourceVersion: String?)
     /// Anything that the host has read may have changed.
     case resync
-    /// The hub has made this many announcements of new keys, which ``caPath`` has.
-    case keys(announcements: Int)
+    /// The hub has announced new keys. ``caPath`` has the list of announcements with this digest.
+    case keys(digest: String)
     /// A user waits for a connection to the API server of the host's cluster.
     case connect(cluster: String, id: String)
     /// The hub has objects for a dry run at the host's site, or needs the site's workloads.
@@ -53,7 +53,7 @@ public enum HubMessage: Sendable, Hashable {
             let key = ObjectKey(kind, namespace: text("namespace"), name: text("name"))
             self = .changed(key, resourceVersion: json["resourceVersion"]?.stringValue)
         case "resync": self = .resync
-        case "keys": self = .keys(announcements: json["announcements"]?.intValue ?? 0)
+        case "keys": self = .keys(digest: text("digest"))
         case "connect": self = .connect(cluster: text("cluster"), id: text("id"))
         case "dryRun": self = .dryRun(id: text("id"))
         default: return nil
@@ -79,7 +79,7 @@ public enum HubMessage: Sendable, Hashable {
             json["resourceVersion"] = version.map { .string($0) }
             return json
         case .resync: return ["type": "resync"]
-        case .keys(let count): return ["type": "keys", "announcements": JSONValue(count)]
+        case .keys(let digest): return ["type": "keys", "digest": .string(digest)]
         case .connect(let cluster, let id): return ["type": "connect", "cluster": .string(cluster), "id": .string(id)]
         case .dryRun(let id): return ["type": "dryRun", "id": .string(id)]
         }

@@ -8,8 +8,8 @@ public struct HubKeysController: Component {
     public let interval: Duration? = .seconds(600)
 
     let hub: HubLink
-    /// The number of announcements that the host has read.
-    var followed = 0
+    /// The digest of the announcements that the host has read.
+    var followed: String?
 
     public init(hub: HubLink) {
         self.hub = hub
@@ -21,10 +21,14 @@ public struct HubKeysController: Component {
 
     public mutating func reconcile() async throws {
         let session = hub.session.value
-        guard session.keyAnnouncements != followed || session.failure?.connectionFailure == .untrustedServer else {
+        let hasNews = session.keyAnnouncements != nil && session.keyAnnouncements != followed
+        guard hasNews || session.failure?.connectionFailure == .untrustedServer else {
             return
         }
-        try await hub.followKeyAnnouncements()
-        followed = session.keyAnnouncements
+        followed = try await hub.followKeyAnnouncements()
+        // Another hub of the store, or somebody else, may have responded.
+        if hasNews, session.failure == nil, followed != session.keyAnnouncements {
+            throw StatusError(.conflict, "the hub's announcements of new keys are not those that its session names")
+        }
     }
 }

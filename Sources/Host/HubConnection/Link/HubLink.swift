@@ -182,8 +182,10 @@ public actor HubLink {
 
     /// Follows the hub's announcements of new keys. They are signed, so the connection need not be verified, and a host
     /// that has missed a whole rotation finds its way back.
-    func followKeyAnnouncements() async throws {
-        guard let known = try await store.revisionKey() else { return }
+    ///
+    /// - Returns: The digest of the announcements.
+    func followKeyAnnouncements() async throws -> String? {
+        guard let known = try await store.revisionKey() else { return nil }
         var identity = routed(ClientIdentity(), by: site)
         (identity.verifiesServer, identity.sharesConnections, identity.retriesConnections) = (false, false, false)
         let request = HTTPRequest("GET", "\(url)\(HubMessage.caPath)?announcements=1", timeout: .seconds(30))
@@ -191,13 +193,15 @@ public actor HubLink {
         let announcements = (response["announcements"]?.arrayValue ?? []).map { KeyAnnouncement(json: $0) }
         let bundle = PEM(bytes: try await caBundle())
         let next = KeyAnnouncement.following(announcements, caBundle: bundle, revisionKey: known)
-        guard next.caBundle != bundle || next.revisionKey != known else { return }
+        let digest = KeyAnnouncement.digest(of: announcements)
+        guard next.caBundle != bundle || next.revisionKey != known else { return digest }
         // The key comes last, because only the old one verifies the announcement.
         try await files.writeDurably(configuration.caFile, next.caBundle.bytes, mode: 0o644)
         try await store.save(revisionKey: next.revisionKey)
         revisionKey = next.revisionKey
         logger.notice("following the hub's new keys")
         try await use(site)
+        return digest
     }
 
     public func token() async throws -> String? {

@@ -13,8 +13,8 @@ public struct SessionState: Sendable {
     public var reachability = HealthSignal.unknown
     /// What the hub last asked of the host; `nil` until it has said.
     public var instructions: HostInstructions?
-    /// The number of the hub's announcements of new keys.
-    var keyAnnouncements = 0
+    /// The digest of the hub's announcements of new keys; `nil` if it has made none.
+    var keyAnnouncements: String?
     /// The SHA-256 of each CA that the host trusts for the hub.
     public var hubCAs: [String] = []
     public var cache = HubCache()
@@ -30,7 +30,7 @@ public struct SessionState: Sendable {
             (failure, instructions) = (nil, new)
             cache.record(new.resourceVersion, of: host)
         case .changed(let key, let version): cache.record(version, of: key)
-        case .keys(let count): keyAnnouncements = count
+        case .keys(let digest): keyAnnouncements = digest
         case .connect, .dryRun: break
         }
     }

@@ -23,7 +23,7 @@ extension RegistrationHandler {
             defer { session.end() }
             writer.whenDisconnected(session.end)
             try await writer.write([hello.line])
-            if keyAnnouncements > 0 { try await writer.write([HubMessage.keys(announcements: keyAnnouncements).line]) }
+            if let keyAnnouncements { try await writer.write([HubMessage.keys(digest: keyAnnouncements).line]) }
             for await message in session.messages { try await writer.write([message.line]) }
         }
     }

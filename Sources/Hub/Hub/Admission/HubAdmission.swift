@@ -1,6 +1,7 @@
 import APIServer
 import HostRegistration
 import HubRegistry
+import HubStorage
 import Identity
 import PKI
 import Registry
@@ -9,7 +10,7 @@ import ResourceStore
 /// The hub's admission plugins, in the order in which they run.
 enum HubAdmission {
     static func plugins(
-        _ access: AccessControl, _ store: any ResourceStore, _ registry: Registry, _ signer: Signer,
+        _ access: AccessControl, _ store: any ResourceStore, _ registry: Registry, _ keys: ServingKeys,
         _ hostBudget: HostWriteBudget, in environment: HubEnvironment
     ) -> [any AdmissionPlugin] {
         let (client, files, time) = (access.reader, environment.files, environment.time)
@@ -33,7 +34,8 @@ enum HubAdmission {
             UnreadFieldAdmission(), EditAdmission(client: client),
             RestoredAdmission(client: client), MoveAdmission(authorizer: access.authorizer),
             ReportAdmission(client: client), HubFieldAdmission(authorizer: access.authorizer),
-            RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
+            RevisionAdmission(signer: keys.revisionSigner, formerKeys: keys.rotation.announcements.compactMap(\.revisionKey)),
+ ClusterLabelAdmission(), NewClusterAdmission(),
             unlessArriving(ApprovalAdmission()), ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
             QuarantineAdmission(client: client),

@@ -7,6 +7,8 @@ import Revisions
 struct RevisionAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [ClusterRevision.groupKind]
     let signer: Signer
+    /// The keys that a rotation has replaced. A site may return a revision from before it to a restored hub.
+    var formerKeys: [SignatureVerifier] = []
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
         var revision = ClusterRevision(request.object)
@@ -31,7 +33,8 @@ struct RevisionAdmission: AdmissionPlugin {
         }
         // A new revision is already signed only if a site is returning it to a restored hub.
         guard let signature = revision.signature else { return }
-        guard try signer.verifier.isValid(Base64.decode(signature) ?? [], for: revision.signedBytes) else {
+        let keys = [try signer.verifier] + formerKeys
+        guard keys.contains(where: { $0.isValid(Base64.decode(signature) ?? [], for: revision.signedBytes) }) else {
             throw StatusError.invalid(
                 revision.groupKind, revision.name,
                 [.invalid("spec.signature", .string(signature), "must be the signature of this hub, or be omitted")])

@@ -83,7 +83,7 @@ struct HubAPI: Sendable {
         var registration = RegistrationHandler(
             client: client, ca: hub.keys.hostCA, time: time, random: hub.environment.random, monitor: hub.heartbeats,
             budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions)
-        registration.keyAnnouncements = hub.keys.rotation.announcements.count
+        registration.keyAnnouncements = KeyAnnouncement.digest(of: hub.keys.rotation.announcements)
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)
         let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)

@@ -61,7 +61,7 @@ extension HubComponents {
             signingRequests: SigningRequestCleaner(client: client, time: time, logger: logger),
             hostRequests: HostRequestCleaner(client: client, time: time, logger: logger),
             clientCertificates: ClientCertificateSigner(
-                ca: keys.ca, client: client, time: time, random: environment.random, logger: logger),
+                ca: keys.nextCA ?? keys.ca, client: client, time: time, random: environment.random, logger: logger),
             revisions: RevisionSigner(
                 client: client, key: try keys.revisionSigner.verifier, time: time, logger: logger),
             tenants: TenantController(

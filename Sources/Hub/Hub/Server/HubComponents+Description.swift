@@ -8,7 +8,7 @@ extension HubComponents {
     func assignment() async throws -> HubAssignment {
         var hub = HubAssignment()
         hub.url = try await identity.externalURL(port: environment.configuration.port)
-        hub.ca = keys.ca.certificate.text
+        hub.ca = keys.cas.map(\.certificate.text).joined()
         hub.hostCA = keys.hostCA.certificate.text
         hub.revisionKey = try keys.revisionSigner.verifier.pem.text
         return hub

@@ -59,9 +59,9 @@ struct HubComponents: Sendable {
             storage: QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: true, time: time), time: time,
             random: environment.random)
         hostBudget = HostWriteBudget(time: time)
-        let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
+        let plugins = HubAdmission.plugins(access, store, registry, keys, hostBudget, in: environment)
         // Last, since it takes longest.
-        let plans = PlanAdmission(registry: registry, time: time)
+        let plans = PlanAdmission(registry: registry, authorizer: access.authorizer, time: time)
         server = environment.apiServer(for: store, access, plugins + [plans])
         client = server.client(as: HubServer.systemUser)
         try await BootstrapObjects(client: client).create()
@@ -89,7 +89,7 @@ struct HubComponents: Sendable {
         return HubIdentity(
             directory: environment.directory, ca: keys.ca,
             ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
-            alternativeNames: configuration.alternativeNames, nextCA: keys.rotation.nextCA)
+            alternativeNames: configuration.alternativeNames, nextCA: keys.nextCA)
     }
 }
 
@@ -116,7 +116,7 @@ extension HubEnvironment {
             store: store,
             reader: HubServer.client(of: store, time: time, random: random, version: configuration.version),
             tokens: AccessTokenVerifier(try keys.tokenSigner.verifier),
-            certificates: ClientCertificates(cas: [keys.ca.info], hostCAs: [keys.hostCA.info]), provider: provider,
+            certificates: ClientCertificates(cas: keys.cas.map(\.info), hostCAs: [keys.hostCA.info]), provider: provider,
             destinations: configuration.destinations, passwordCost: configuration.passwordCost, time: time,
             random: random, logger: logger)
     }

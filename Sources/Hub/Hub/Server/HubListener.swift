@@ -25,7 +25,7 @@ struct HubListener: Sendable {
         let serving = try await hub.identity.serving()
         var settings = HTTPServer.Configuration(
             host: configuration.host, port: configuration.port, certificate: serving.certificate.bytes,
-            privateKey: serving.key.bytes, clientCAs: [hub.keys.ca, hub.keys.hostCA].map { $0.certificate.bytes },
+            privateKey: serving.key.bytes, clientCAs: (hub.keys.cas + [hub.keys.hostCA]).map { $0.certificate.bytes },
             namedCertificate: custom.presented)
         settings.handshakes = hub.handshakes
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)

@@ -18,11 +18,11 @@ public struct HubIdentity: Sendable {
     /// The names and addresses from `--tls-san`, under which other machines reach the hub.
     let alternativeNames: [String]
     /// The CA that is about to replace `ca`.
-    var nextCA: PEM?
+    var nextCA: CertificateAuthority?
 
     public init(
         directory: DataDirectory, ca: CertificateAuthority, ownNames: [String], alternativeNames: [String],
-        nextCA: PEM? = nil
+        nextCA: CertificateAuthority? = nil
     ) {
         self.directory = directory
         self.ca = ca
@@ -80,10 +80,10 @@ public struct HubIdentity: Sendable {
     /// Writes the kubeconfig with which the administrator reaches the hub.
     public func writeKubeconfig(server url: String) async throws {
         let administrator = CertificateProfile.client("corbel:admin", organizations: [UserInfo.mastersGroup])
-        let pair = try await directory.certificate("admin", administrator, of: ca, validity: Self.validity)
+        let pair = try await directory.certificate("admin", administrator, of: nextCA ?? ca, validity: Self.validity)
         try await directory.writeKubeconfig(
             Kubeconfig(
-                name: "corbel", server: url, caBundle: ca.certificate.bytes + (nextCA?.bytes ?? []),
+                name: "corbel", server: url, caBundle: ca.certificate.bytes + (nextCA?.certificate.bytes ?? []),
                 userName: "corbel-admin",
                 certificate: pair.certificate.bytes, privateKey: pair.key.bytes))
     }

@@ -69,7 +69,8 @@ extension SystemCommand {
                 ? "Every host trusts the new CA.\n"
                 : "These do not trust the new CA yet:\n" + status.awaited.map { "    \($0)\n" }.joined()
             return "The rotation started at \(started.rfc3339). " + awaited
-                + "Give users both CAs (--ca-out), make a backup, and then run `corbel system rotate-keys --finish`.\n"
+                + "Give users both CAs (--ca-out) and new client certificates, copy the hub's admin.kubeconfig again,\n"
+                + "make a backup, and then run `corbel system rotate-keys --finish`.\n"
         }
     }
 }
