@@ -7,6 +7,8 @@ public struct UserFacingError: Error, Hashable {
     public var hint: String
     /// Whether no connection to the server was established.
     public var isAboutConnection = false
+    /// Whether the same request may succeed later.
+    public var isTransient = false
     /// The message with a line for each problem; empty unless it lists several.
     public private(set) var lines: [String] = []
 

@@ -6,6 +6,7 @@ import EffectsLinux
 import Logging
 import Networking
 import PKI
+import ResourceStore
 import StoreSQLite
 import TestSupport
 import Testing

@@ -19,7 +19,9 @@ struct RotateKeysTests {
             }
             /// Waits until the hub has started again, which it shows with another kubeconfig.
             func restarted(after old: String) async throws -> String {
-                while try await read("admin.kubeconfig") == old { try await SystemClock().sleep(for: .milliseconds(50)) }
+                while try await read("admin.kubeconfig") == old {
+                    try await SystemClock().sleep(for: .milliseconds(50))
+                }
                 return try await read("admin.kubeconfig")
             }
             let names = ["pki/ca.pem", "pki/revisions.pem", "pki/hosts.pem"]
@@ -33,17 +35,21 @@ struct RotateKeysTests {
             #expect(try await hub.corbel("system", "status", "--kubeconfig", "old").code == 0)
             let refusals = [
                 (["--without-backup"], "do not trust the new CA yet: default/away"),
-                (["--abandon", "default/awya"], "cannot abandon default/awya"), (["--abandon", "default/away"], "backup"),
+                (["--abandon", "default/awya"], "cannot abandon default/awya"),
+                (["--abandon", "default/away"], "backup"),
             ]
             for (options, text) in refusals {
                 let run = try await CommandLineRun(["system", "rotate-keys", "--finish"] + options, in: hub.directory)
                 #expect(run.code == 1 && run.progress.contains(text), "\(run)")
             }
-            _ = try await hub.corbel("system", "rotate-keys", "--finish", "--abandon", "default/away", "--without-backup")
+            _ = try await hub.corbel(
+                "system", "rotate-keys", "--finish", "--abandon", "default/away", "--without-backup")
             _ = try await restarted(after: second)
             try await hub.write("between", second)
             #expect(try await hub.corbel("system", "status", "--kubeconfig", "between").code == 0)
-            for (name, old) in zip(names, before) { #expect(try await (read(name) == old) == (name == "pki/hosts.pem")) }
+            for (name, old) in zip(names, before) {
+                #expect(try await (read(name) == old) == (name == "pki/hosts.pem"))
+            }
             #expect(try await hub.corbel("system", "rotate-keys").results.contains("No rotation is in progress"))
             #expect(try await hub.corbel("system", "status", "--kubeconfig", "old").code == 1)
         }

@@ -66,7 +66,9 @@ public struct ImageFallbackReconciler: Reconciler {
         return decision.outcome
     }
 
-    private func isAllowed(on host: HostMachine, in scope: ClusterScope, now: Timestamp, _ decision: inout Decision) -> Bool {
+    private func isAllowed(
+        on host: HostMachine, in scope: ClusterScope, now: Timestamp, _ decision: inout Decision
+    ) -> Bool {
         let opening = scope.edgeCluster?.maintenanceWindows?.opening(at: now, lasting: scope.validateLimit) ?? now
         // The plan of the update has announced this restart together with its own.
         let restart = PoolBudget.Operation.restart(update: host.key, allowsDowntime: true)
@@ -147,7 +149,8 @@ extension HostMachine {
     /// What the host runs, but with the image in its other slot; `nil` unless it has last reached the hub with that.
     fileprivate var previousSystem: HostState? {
         // Without a Kubernetes image, the other slot may have an older Kubernetes.
-        guard var state = self.running, state.kubernetesImage != nil, let slots = self.slots, let other = slots.booted == .a ? slots.b : slots.a,
+        guard var state = self.running, state.kubernetesImage != nil, let slots = self.slots,
+            let other = slots.booted == .a ? slots.b : slots.a,
             other.state == .complete, other.digest == self.imageAtHub, other.digest != state.osDigest,
             !self.failedImages.contains(other.digest)
         else { return nil }

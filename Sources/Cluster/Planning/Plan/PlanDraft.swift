@@ -55,26 +55,20 @@ public struct PlanDraft: Sendable {
         for cluster in snapshot.clusters { try await plan(cluster, now: now) }
     }
 
-    /// Plans a write that the API server is about to store: that of a cluster, or that of a profile for these clusters.
+    /// Plans one cluster after a write that the API server is about to store: that of the cluster, or of its profile.
+    ///
+    /// - Parameter original: The stored cluster; `nil` for a new one.
     public init(
-        writing object: Unstructured, over old: Unstructured?, clusters: [String], client: any ResourceClient,
+        of cluster: EdgeCluster, original: EdgeCluster?, writing object: Unstructured, client: any ResourceClient,
         planning: any PlanningService, images: ImageCatalog, now: Timestamp
     ) async throws {
         self.images = images
         manifests = []
-        let isCluster = object.hasKind(EdgeCluster.groupKind)
-        let applied = AppliedObject(
-            action: old == nil ? .created : .configured, object: object, before: old,
-            resource: (isCluster ? EdgeCluster.definition : ClusterProfile.definition).groupResource)
-        snapshot =
-            if isCluster {
-                try await PlanSnapshot(
-                    client, planning: planning, cluster: EdgeCluster(object), original: old.map { EdgeCluster($0) },
-                    applied: [applied])
-            } else {
-                try await PlanSnapshot(client, planning: planning, clusters: clusters, with: ClusterProfile(object))
-            }
-        report = PlanReport(objects: [applied], clusters: [])
+        let definition = object.hasKind(EdgeCluster.groupKind) ? EdgeCluster.definition : ClusterProfile.definition
+        let applied = [AppliedObject(action: .configured, object: object, resource: definition.groupResource)]
+        snapshot = try await PlanSnapshot(
+            client, planning: planning, cluster: cluster, original: original, applied: applied)
+        report = PlanReport(objects: applied, clusters: [])
         try await planAffectedClusters(now: now)
     }
 

@@ -114,7 +114,10 @@ struct PlanInput: Sendable {
             case .invalid(let found): problems = found
             }
         } catch let error as StatusError where error.reason == .serviceUnavailable && error.connectionFailure == nil {
-            problems = [error.message]
+            var failure = UserFacingError(
+                "\(cluster.name) cannot be planned: \(error.message)", hint: "try again later")
+            failure.isTransient = true
+            throw failure
         }
         throw UserFacingError(
             "\(cluster.name) cannot be planned", problems: problems,

@@ -12,8 +12,10 @@ public struct Verdict: Sendable, Hashable {
     public init() {}
 
     public init(of report: PlanReport) {
-        errors = report.failed.filter { !$0.lacksObjects }.map(\.failure)
-        warnings = report.failed.filter(\.lacksObjects).map(\.failure.message)
+        for failed in report.failed {
+            let mayPass = failed.lacksObjects || failed.failure.isTransient
+            if mayPass { warnings.append(failed.failure.message) } else { errors.append(failed.failure) }
+        }
         for plan in report.clusters {
             let name = plan.plan.clusterName
             if plan.hasChanges { warnings += plan.plan.warnings.map { "\(name): \($0.message)" } }

@@ -1,5 +1,5 @@
 public import CorbelAPI
-public import HostStateMachine
+import HostStateMachine
 
 /// The steps of a `CARotation` on one host
 /// (https://kubernetes.io/docs/tasks/tls/manual-rotation-of-ca-certificates/).
@@ -13,7 +13,8 @@ extension Kubeadm {
 
     public var rotatesCAs: Bool { true }
 
-    public func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> RotationPlan {
+    public func rotate(_ node: NodeSpecification, to point: CARotation, with keys: RotationKeys) throws -> RotationPlan
+    {
         let contents = keys.files(at: point)
         let wanted = contents.sorted { $0.key < $1.key }.map { Self.file($0.key, $0.value) }
         let copy = Self.file(RotationKeys.file, keys.json.encodedText)
@@ -91,7 +92,8 @@ extension Kubeadm {
 
     private func publish(_ bundle: String, of node: NodeSpecification, retires: Bool) -> [HostStep] {
         // Another API server may still sign the tokens of this host's pods with the old key.
-        var steps = [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) + [updateClusterInfo(bundle, of: node)]
+        var steps =
+            [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) + [updateClusterInfo(bundle, of: node)]
         if retires {
             // The API servers add their CAs to this ConfigMap and never remove one, but they create it again.
             let name = "extension-apiserver-authentication"

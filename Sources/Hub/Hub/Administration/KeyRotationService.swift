@@ -85,7 +85,8 @@ struct KeyRotationService: Sendable {
         let fingerprint = try CertificateInfo(pem: next).fingerprint
         let hosts = try await client.list(EdgeHost.self).filter { host in
             // A host that awaits approval cannot follow announcements, and would be stranded too.
-            (host.certificateExpiry != nil || host.publicKeyDigest != nil) && !host.isRevoked && !host.inventory.hubCAs.contains(fingerprint)
+            (host.certificateExpiry != nil || host.publicKeyDigest != nil) && !host.isRevoked
+                && !host.inventory.hubCAs.contains(fingerprint)
         }
         status.startTime = record.startTime
         status.caBundle += next.text

@@ -34,8 +34,9 @@ enum HubAdmission {
             UnreadFieldAdmission(), EditAdmission(client: client),
             RestoredAdmission(client: client), MoveAdmission(authorizer: access.authorizer),
             ReportAdmission(client: client), HubFieldAdmission(authorizer: access.authorizer),
-            RevisionAdmission(signer: keys.revisionSigner, formerKeys: keys.rotation.announcements.compactMap(\.revisionKey)),
- ClusterLabelAdmission(), NewClusterAdmission(),
+            RevisionAdmission(
+                signer: keys.revisionSigner, formerKeys: keys.rotation.announcements.compactMap(\.revisionKey)),
+            ClusterLabelAdmission(), NewClusterAdmission(),
             unlessArriving(ApprovalAdmission()), ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
             QuarantineAdmission(client: client),

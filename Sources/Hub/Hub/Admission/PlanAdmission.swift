@@ -10,13 +10,15 @@ import Synchronization
 
 /// Gives every client the ``Verdict`` of a change's plan: `kubectl`, Terraform and GitOps tools as well as `corbel`.
 ///
-/// A cluster is refused for the errors that it did not have before. A profile only gets warnings about its clusters,
+/// A cluster is refused unless it has errors already. A profile only gets warnings about its clusters,
 /// because their changes may follow. See `docs/decisions/verdict.md`.
 final class PlanAdmission: AdmissionPlugin {
     /// How long a write waits for its plan. Clients and proxies give up after 30 seconds.
     private static let timeout = Duration.seconds(20)
     /// The most clusters that are planned for a write of their profile.
     private static let clusterLimit = 5
+    /// The most plans at a time, of one project and of all. Each holds a slot of the API server, which hosts need too.
+    private static let limits = (project: 10, all: 40)
     /// The fields of a cluster's spec that no plan depends on. A pause must never wait for a plan.
     private static let unplanned = [
         EdgeCluster.fields.isPaused.key, EdgeCluster.fields.updatePolicy.key, EdgeCluster.fields.healthPolicy.key,
@@ -26,11 +28,15 @@ final class PlanAdmission: AdmissionPlugin {
     /// The resolver needs the API server, and so exists only after its plugins.
     let resolver = Mutex<HubResolver?>(nil)
     private let registry: any ContentSource
+    private let authorizer: any Authorizer
     private let time: any TimeSource
+    /// The project of each plan that is being made.
+    private let running = Mutex<[String]>([])
     /// The warnings of recent writes. A write is admitted again if a controller has changed the object's status.
     private let accepted = Mutex<[[JSONValue]: (warnings: [String], until: Duration)]>([:])
 
-    init(registry: any ContentSource, time: any TimeSource) {
+    init(registry: any ContentSource, authorizer: any Authorizer, time: any TimeSource) {
+        self.authorizer = authorizer
         self.registry = registry
         self.time = time
     }
@@ -78,45 +84,77 @@ final class PlanAdmission: AdmissionPlugin {
         if cluster.isMoving || cluster.awaitsRestore { return false }
         var (before, after) = (request.old?.spec ?? [:], object.spec)
         for key in unplanned { (before[key], after[key]) = (nil, nil) }
+        // The removal of access must never be refused.
+        let old = EdgeCluster(json: request.old?.json ?? [:])
+        if Set(cluster.sshAuthorizedKeys).isSubset(of: old.sshAuthorizedKeys) {
+            before[EdgeCluster.fields.sshAuthorizedKeys.key] = after[EdgeCluster.fields.sshAuthorizedKeys.key]
+        }
         return before != after
     }
 
     private func verdict(on request: AdmissionRequest, _ resolver: HubResolver) async throws -> Verdict {
-        func plan(_ object: Unstructured, for clusters: [String] = []) async throws -> Verdict {
+        let project = request.object.namespace
+        let hasRoom = running.withLock { all in
+            guard all.count < Self.limits.all, all.count(where: { $0 == project }) < Self.limits.project else {
+                return false
+            }
+            all.append(project)
+            return true
+        }
+        guard hasRoom else { return Self.unchecked(request, "the hub is busy with other plans") }
+        defer { running.withLock { all in _ = all.firstIndex(of: project).map { all.remove(at: $0) } } }
+
+        func plan(_ cluster: EdgeCluster, from old: EdgeCluster?, writing object: Unstructured) async throws -> Verdict
+        {
             let draft = try await PlanDraft(
-                writing: object, over: request.old, clusters: clusters, client: resolver.client, planning: resolver,
+                of: cluster, original: old, writing: object, client: resolver.client, planning: resolver,
                 images: ImageCatalog(registry: registry), now: request.now)
             return Verdict(of: draft.report)
         }
         do {
             guard request.object.hasKind(EdgeCluster.groupKind) else {
-                let names = try await clusters(using: ClusterProfile(request.object), resolver.client)
-                var verdict = names.isEmpty ? Verdict() : try await plan(request.object, for: names)
-                verdict.warnings = verdict.errors.map(\.message) + verdict.warnings
-                verdict.errors = []
-                return verdict
+                var all = Verdict()
+                for cluster in try await clusters(affectedBy: request, resolver.client) {
+                    all.warnings += try await plan(cluster, from: cluster, writing: request.object).asWarnings.warnings
+                }
+                return all
             }
-            var verdict = try await plan(request.object)
-            guard let old = request.old, !verdict.errors.isEmpty else { return verdict }
-            let known = try await plan(old).errors
-            verdict.warnings += verdict.errors.filter(known.contains).map(\.message)
-            verdict.errors.removeAll(where: known.contains)
-            return verdict
+            let old = request.old.map { EdgeCluster($0) }
+            let verdict = try await plan(EdgeCluster(request.object), from: old, writing: request.object)
+            guard let old, !verdict.errors.isEmpty else { return verdict }
+            let wasValid = try await plan(old, from: old, writing: Unstructured(old)).errors.isEmpty
+            return wasValid ? verdict : verdict.asWarnings
         } catch let error as StatusError {
             return Self.unchecked(request, error.message)
         }
     }
 
-    private func clusters(using profile: ClusterProfile, _ client: any ResourceClient) async throws -> [String] {
+    /// Returns the first clusters of a profile, if the user may change them: a plan tells what is at their sites.
+    private func clusters(
+        affectedBy request: AdmissionRequest, _ client: any ResourceClient
+    ) async throws -> [EdgeCluster] {
+        let profile = ClusterProfile(request.object)
+        let access = RequestAttributes(
+            user: request.user, verb: "patch", resource: EdgeCluster.definition.groupResource,
+            namespace: profile.namespace)
+        guard await authorizer.allows(access) else { return [] }
         let users = try await client.list(EdgeCluster.self, namespace: profile.namespace).filter { cluster in
             cluster.profiles.contains { $0.profile(among: [profile]) != nil }
         }
-        return users.prefix(Self.clusterLimit).map(\.name)
+        return Array(users.prefix(Self.clusterLimit))
     }
 
     private static func unchecked(_ request: AdmissionRequest, _ reason: String) -> Verdict {
         var verdict = Verdict()
         verdict.warnings = ["\(request.object.name) was not checked: \(reason); `corbel plan` shows what it leads to"]
         return verdict
+    }
+}
+
+extension Verdict {
+    fileprivate var asWarnings: Verdict {
+        var lenient = Verdict()
+        lenient.warnings = errors.map(\.message) + warnings
+        return lenient
     }
 }

@@ -116,7 +116,8 @@ extension HubEnvironment {
             store: store,
             reader: HubServer.client(of: store, time: time, random: random, version: configuration.version),
             tokens: AccessTokenVerifier(try keys.tokenSigner.verifier),
-            certificates: ClientCertificates(cas: keys.cas.map(\.info), hostCAs: [keys.hostCA.info]), provider: provider,
+            certificates: ClientCertificates(cas: keys.cas.map(\.info), hostCAs: [keys.hostCA.info]),
+            provider: provider,
             destinations: configuration.destinations, passwordCost: configuration.passwordCost, time: time,
             random: random, logger: logger)
     }

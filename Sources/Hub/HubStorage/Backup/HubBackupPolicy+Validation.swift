@@ -1,4 +1,4 @@
-import Administration
+public import Administration
 import CorbelAPI
 import Registry
 
