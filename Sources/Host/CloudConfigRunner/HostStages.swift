@@ -50,7 +50,7 @@ public struct HostStages: Sendable {
         try await recording(stage) {
             var documents = try await boot.documents()
             // If the settings are damaged, the agent removes the access once it has fetched them again.
-            let settings = try? await HostRecordFiles(directory: boot.dataDirectory, files: files).settings()
+            let settings = try? await StateStore(directory: boot.dataDirectory, files: files).settings()
             documents.accessLimit = settings?.last?.access?.userData
             let cluster = documents.sources
             // The host's own install stages run only in the installer, which knows no cluster.

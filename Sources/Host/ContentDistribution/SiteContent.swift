@@ -15,7 +15,7 @@ public struct SiteContent: Sendable, Hashable {
         /// Whether it has images for both architectures.
         var isMixed = false
 
-        init(name: String, items: [ContentItem] = [], systems: [ContentItem] = []) {
+        public init(name: String, items: [ContentItem] = [], systems: [ContentItem] = []) {
             self.name = name
             self.items = items
             self.systems = systems

@@ -20,7 +20,7 @@ import SiteServices
 struct AgentServices: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     let hub: HubLink
     let trials: SiteTrials
     let registration: HostRegistrationRecord
@@ -35,7 +35,7 @@ struct AgentServices: Sendable {
     var localManagement: LocalManagement?
 
     init(
-        configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
+        configuration: AgentConfiguration, effects: HostEffects, record: StateStore, hub: HubLink,
         trials: SiteTrials,
         registration: HostRegistrationRecord, runtime: ComponentRuntime, logger: Logger
     ) {

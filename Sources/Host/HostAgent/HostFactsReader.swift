@@ -7,7 +7,7 @@ import HostStorage
 /// Reads the state of the host when the agent starts.
 struct HostFactsReader: Sendable {
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     let address: String
 
     func facts() async throws -> HostFacts {

@@ -17,12 +17,12 @@ struct TrialMonitor: Component {
     private static let resetByWatchdog = 0x20
 
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     var isCommitted: @Sendable () async -> Bool = { false }
     var interval: Duration? = .seconds(5)
 
     /// Contains `started`, or `agent` once the agent has failed.
-    private var note: String { record.directory + "/trial-boot" }
+    private var note: String { record.path(of: .trialBoot) }
 
     /// Returns how the last boot on trial ended. Call it before the first pass, which may remove the note.
     func lastFailedBoot() async -> FailedBoot {

@@ -6,13 +6,13 @@ public import Logging
 /// Ends a trial in which the agent cannot start, and so can neither commit the slot nor roll back.
 public struct TrialRecovery: Sendable {
     private let effects: HostEffects
-    private let record: HostRecordFiles
+    private let record: StateStore
     private let logger: Logger
 
     /// - Parameter dataDirectory: The directory of the agent's journal.
     public init(dataDirectory: String, effects: HostEffects, logger: Logger) {
         self.effects = effects
-        record = HostRecordFiles(directory: dataDirectory, files: effects.files)
+        record = StateStore(directory: dataDirectory, files: effects.files)
         self.logger = logger
     }
 

@@ -1,6 +1,7 @@
 import Bundles
 import ContentDistribution
 public import Effects
+import HostStorage
 import OCI
 import Registry
 
@@ -21,7 +22,8 @@ public struct PreloadedContent: Sendable {
     func load(
         bundle path: String, time: any TimeSource, random: any RandomSource, progress: (ImageReference) -> Void
     ) async throws {
-        let registry = Registry(directory: "\(dataDirectory)/content", files: files, time: time, random: random)
+        let registry = Registry(
+            directory: StateFile.content.path(in: dataDirectory), files: files, time: time, random: random)
         try await AirGapBundle(path: path, files: files, verifier: nil).copyImages(
             to: ImageMirror(store: registry, project: ContentItem.Area.images.rawValue),
             imageFilesTo: ContentItem.Area.systems.repository, progress: progress)

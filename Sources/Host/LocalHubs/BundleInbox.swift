@@ -91,7 +91,7 @@ public struct BundleInbox: Sendable {
     }
 
     private func keyFiles() async throws -> [String] {
-        let keys = HostRecordFiles(directory: dataDirectory, files: files).trustedKeyDirectory
+        let keys = StateStore(directory: dataDirectory, files: files).trustedKeyDirectory
         if try await files.exists(keys) {
             let paths = try await files.list(keys).filter { $0.name.hasSuffix(".pem") }.map { "\(keys)/\($0.name)" }
             if !paths.isEmpty { return paths }

@@ -25,7 +25,7 @@ public struct LocalHubLayout: Sendable {
         self.host = host
     }
 
-    var directory: String { host.dataDirectory + "/local" }
+    var directory: String { StateFile.local.path(in: host.dataDirectory) }
     var placement: String { directory + "/placement.json" }
     var hub: String { directory + "/hub" }
     var recoveryKey: String { "\(hub)/\(RecoveryKey.path)" }

@@ -76,7 +76,7 @@ struct CertificateReaderTests {
                 "/etc/kubernetes/pki/apiserver.crt": try Self.issue(300).text,
             ], commands: commands)
         let checker = CertificateChecker(
-            effects: host.effects, record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+            effects: host.effects, record: StateStore(directory: "/var/lib/corbel", files: host.files))
         let state = HostState(revision: "r", osVersion: "1", osImage: "os:1", osDigest: "", kubernetesVersion: "1.33.6")
         let renewal = HostAction.Operation.renewCertificates(state, within: .seconds(600))
         #expect(try await checker.check()?.remaining != .zero)
@@ -96,8 +96,8 @@ struct CertificateReaderTests {
     @Test("Every check reads the files again, so that a renewed certificate is reported")
     func rereadsFiles() async throws {
         let host = try TestHost(files: ["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text])
-        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
-        try await record.save(settings: SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
+        let record = StateStore(directory: "/var/lib/corbel", files: host.files)
+        try await record.write(SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
         let checker = CertificateChecker(effects: host.effects, record: record)
         let (events, feed) = AsyncStream.makeStream(of: HostEvent.self)
         let task = Task { try await host.run([CertificateReporter(checker: checker) { feed.yield($0) }]) }
@@ -122,8 +122,8 @@ struct CertificateReaderTests {
     func findsDamage(file: String, isDue: Bool) async throws {
         let files = ["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text, "/etc/kubernetes/\(file)": ""]
         let host = try TestHost(files: files)
-        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
-        try await record.save(settings: SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
+        let record = StateStore(directory: "/var/lib/corbel", files: host.files)
+        try await record.write(SettingsHistory(json: ["distribution": "kubeadm", "role": "control-plane"]))
         let check = try await CertificateChecker(effects: host.effects, record: record).check()
         #expect((check?.remaining == .zero) == isDue)
     }

@@ -14,7 +14,7 @@ struct HealthReaderTests {
     private func reader(_ host: TestHost) -> HealthReader {
         HealthReader(
             effects: host.effects, hostName: TestHost.name, address: TestHost.address,
-            site: host.site, record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+            site: host.site, record: StateStore(directory: "/var/lib/corbel", files: host.files))
     }
 
     private static let responses: @Sendable (HTTPRequest) async throws -> HTTPResponse = { request in

@@ -22,7 +22,7 @@ struct HostFactsReaderTests {
     func unreadableBootVariables() async throws {
         var host = try TestHost()
         host.bootLoader = DamagedBootLoader()
-        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
+        let record = StateStore(directory: "/var/lib/corbel", files: host.files)
         let reader = HostFactsReader(effects: host.effects, record: record, address: TestHost.address)
         let blocks = try await reader.facts().bootBlocks
         #expect(blocks.current?.committed == .b)
@@ -42,7 +42,7 @@ struct HostFactsReaderTests {
         let text = String(decoding: HostJournal.encode(journal), as: UTF8.self)
         var host = try TestHost(files: ["/var/lib/corbel/journal": text])
         host.bootLoader = MissingBootLoader()
-        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
+        let record = StateStore(directory: "/var/lib/corbel", files: host.files)
         let reader = HostFactsReader(effects: host.effects, record: record, address: TestHost.address)
         let facts = try? await reader.facts()
         #expect((facts != nil) == starts)

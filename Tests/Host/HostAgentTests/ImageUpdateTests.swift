@@ -1,3 +1,4 @@
+import ContentDistribution
 import ContentStore
 import CorbelAPI
 import Effects

@@ -26,7 +26,7 @@ struct InventoryReporterTests {
         let facts = HostFacts(
             booted: .a, bootID: "boot-1", slots: slots, bootBlocks: BootBlocks(first: [], second: []), journal: nil,
             hasDatastoreMember: false)
-        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.effects.files)
+        let record = StateStore(directory: "/var/lib/corbel", files: host.effects.files)
         try await record.prepare()
         return InventoryReporter(
             registration: registration, facts: facts, effects: host.effects, record: record, hub: hub)

@@ -189,7 +189,7 @@ private struct SnapshotHost {
         return effects
     }
 
-    var snapshots: HostSnapshots { HostSnapshots(HostRecordFiles(directory: directory, files: files)) }
+    var snapshots: HostSnapshots { HostSnapshots(StateStore(directory: directory, files: files)) }
 
     var etcd: any Datastore {
         let layout = EtcdLayout(dataDirectory: "\(directory)/etcd", ca: "", clientCertificate: "", clientKey: "")

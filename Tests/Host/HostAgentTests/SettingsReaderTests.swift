@@ -59,7 +59,7 @@ struct SettingsReaderTests {
         let client = KubeClient(server: "https://hub.example", httpClient: host.httpClient, registry: .hub)
         return SettingsReader(
             configuration: host.configuration,
-            record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files),
+            record: StateStore(directory: "/var/lib/corbel", files: host.files),
             owner: { (client, "default", key) })
     }
 

@@ -29,7 +29,7 @@ struct SnapshotCopierTests {
     @Test("Archives that were requested, or are from before a restore, stay until they are copied")
     func keepsLastCopies() async throws {
         let host = try TestHost(files: ["/db": "data"])
-        let archives = HostSnapshots(HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+        let archives = HostSnapshots(StateStore(directory: "/var/lib/corbel", files: host.files))
         try await add(1, site: "old", to: archives)
         try await add(2, .request, to: archives)
         for number in 3...5 { try await add(number, to: archives) }
@@ -47,7 +47,7 @@ struct SnapshotCopierTests {
             guard isReachable.withLock({ $0 }) else { throw StatusError(.timeout, "the link is down") }
             return HTTPResponse(status: 200, body: Array("{}".utf8))
         }
-        let archives = HostSnapshots(HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+        let archives = HostSnapshots(StateStore(directory: "/var/lib/corbel", files: host.files))
         for number in 1...3 { try await add(number, to: archives) }
         #expect(
             try await host.files.list(archives.directory).map(\.name)

@@ -151,7 +151,7 @@ struct TestHost {
     }
 
     var executor: ActionExecutor {
-        let record = HostRecordFiles(directory: configuration.dataDirectory, files: files)
+        let record = StateStore(directory: configuration.dataDirectory, files: files)
         let client = hasOwner ? KubeClient(server: configuration.hubURL, httpClient: httpClient, registry: .hub) : nil
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record,

@@ -19,7 +19,7 @@ import SiteServices
 public struct ActionExecutor: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     let images: ImageDownloader
     let settings: SettingsReader
     let site: SiteAccess
@@ -492,7 +492,7 @@ public struct ActionExecutor: Sendable {
             try await steps.run(node.distribution.reset(node.specification))
         }
         // Otherwise the stages of the former cluster would still run.
-        try await record.removeSettings()
+        try await record.end(.kubernetes)
     }
 
     /// The addresses of the other hosts with an API server, and so with a datastore member.

@@ -193,7 +193,7 @@ actor ClockController: Component {
     }
 
     private static func path(_ configuration: AgentConfiguration) -> String {
-        configuration.dataDirectory + "/clock.json"
+        StateFile.clock.path(in: configuration.dataDirectory)
     }
 }
 

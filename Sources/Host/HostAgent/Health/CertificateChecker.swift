@@ -8,7 +8,7 @@ import HostStorage
 /// Checks when the host's certificates expire.
 struct CertificateChecker: Sendable {
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
 
     /// Returns the current state of the certificates; `nil` on a host that belongs to no cluster.
     ///

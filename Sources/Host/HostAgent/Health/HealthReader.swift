@@ -16,7 +16,7 @@ struct HealthReader: Sendable {
     let hostName: String
     let address: String
     let site: SiteAccess
-    let record: HostRecordFiles
+    let record: StateStore
 
     /// The timeout of each check. A timeout restarts the trial period of a new system, so a busy host must be able to
     /// meet it.

@@ -15,7 +15,7 @@ struct InventoryReporter: Component {
     let registration: HostRegistrationRecord
     let facts: HostFacts
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     let hub: HubLink
 
     /// The granularity in bytes of the reported room for images, so that small changes cause no write.

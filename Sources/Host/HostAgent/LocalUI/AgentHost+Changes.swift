@@ -91,11 +91,7 @@ extension AgentHost {
     }
 
     private func save(_ hold: UpdateHold?) async throws {
-        if let hold {
-            try await effects.files.writeDurably(holdPath, hold.json.encoded, mode: 0o600)
-        } else {
-            try await effects.files.remove(holdPath)
-        }
+        if let hold { try await record.write(hold) } else { try await record.remove(.updateHold) }
         state.change { $0.hold = hold }
         guard let link = state.value.link else { return }
         await link.record(updateHold: hold)

@@ -43,9 +43,8 @@ struct AgentHost: LocalHost {
     let logger: Logger
     let state = Observed(State())
 
-    var record: HostRecordFiles { HostRecordFiles(directory: configuration.dataDirectory, files: effects.files) }
+    var record: StateStore { StateStore(directory: configuration.dataDirectory, files: effects.files) }
     var site: SiteStore { SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger) }
-    var holdPath: String { configuration.dataDirectory + "/update-hold.json" }
 
     var firstBoot: FirstBoot {
         FirstBoot(
@@ -60,7 +59,7 @@ struct AgentHost: LocalHost {
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
         try await hub.use(site.record().confirmed.laidForHub(over: site.ownProperties()))
-        let hold = try? JSONValue(parsing: try await effects.files.read(holdPath, limit: 64 << 10))
+        let hold = try? await record.read(UpdateHold.self)
         let hardware = try? await effects.files.hardware()
         // The registration reports a damaged key.
         let code = try? await hub.pairingCode()
@@ -70,7 +69,7 @@ struct AgentHost: LocalHost {
             state.slots.b = facts.slots.b?.status
             state.hardware = hardware ?? HostInventory()
             state.pairingCode = code
-            state.hold = hold.map { UpdateHold(json: $0) }
+            state.hold = hold
         }
         return facts
     }
@@ -96,7 +95,7 @@ struct AgentHost: LocalHost {
 
     private func serve(on port: Int) async throws {
         let server = LocalUIServer(
-            host: self, directory: configuration.dataDirectory + "/local-ui", files: effects.files, time: effects.time,
+            host: self, directory: record.path(of: .localUI), files: effects.files, time: effects.time,
             random: effects.random, logger: logger)
         let (address, isIPv6) = (configuration.address, configuration.address.contains(":"))
         let url = "https://\(isIPv6 ? "[\(address)]" : address):\(port)"

@@ -7,8 +7,6 @@ import SiteServices
 /// Takes the host out of a cluster that no owner will reset it from. The host stays registered with its hub, and keeps
 /// its snapshots.
 struct ClusterExit: Sendable {
-    private static let resultFile = "/reset-result.json"
-
     let configuration: AgentConfiguration
     let effects: HostEffects
     let machine: MachineLink
@@ -27,20 +25,21 @@ struct ClusterExit: Sendable {
         var request: JSONValue = ["id": .string(id)]
         request["restore"] = restore.map { .string($0) }
         try await effects.files.writeDurably(
-            configuration.dataDirectory + HostReset.marker, request.encoded, mode: 0o600)
+            StateFile.resetRequest.path(in: configuration.dataDirectory), request.encoded, mode: 0o600)
         do {
             try await effects.services.restart("corbel-agent")
         } catch {
             // A restart that works kills systemctl too, and ends this wait.
             try await effects.time.sleep(for: .seconds(30))
-            try await effects.files.remove(configuration.dataDirectory + HostReset.marker)
+            try await effects.files.remove(StateFile.resetRequest.path(in: configuration.dataDirectory))
             throw error
         }
     }
 
     /// Returns why an attempt has failed; empty if it has succeeded, and `nil` if it has not run.
     func result(of id: String) async -> String? {
-        let bytes = try? await effects.files.read(configuration.dataDirectory + Self.resultFile, limit: 1 << 16)
+        let bytes = try? await effects.files.read(
+            StateFile.resetResult.path(in: configuration.dataDirectory), limit: 1 << 16)
         return (try? JSONValue(parsing: bytes ?? []))?[id]?.stringValue
     }
 
@@ -49,6 +48,6 @@ struct ClusterExit: Sendable {
         guard let id = request?["id"]?.stringValue else { return }
         let json = JSONValue([id: String(result.prefix(900))])
         try await host.effects.files.writeDurably(
-            host.configuration.dataDirectory + resultFile, json.encoded, mode: 0o600)
+            host.record.path(of: .resetResult), json.encoded, mode: 0o600)
     }
 }

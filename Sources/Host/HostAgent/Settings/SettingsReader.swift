@@ -33,7 +33,7 @@ struct NodeSettings: Sendable {
 /// owner is unreachable.
 struct SettingsReader: Sendable {
     let configuration: AgentConfiguration
-    let record: HostRecordFiles
+    let record: StateStore
     /// The owner at which the HostMachine was last seen: a client, the namespace, and the key that must have signed the
     /// revisions, if any.
     let owner: @Sendable () async -> (client: any ResourceClient, namespace: String, revisionKey: SignatureVerifier?)?
@@ -71,7 +71,7 @@ struct SettingsReader: Sendable {
         var next = history
         next.record(settings, of: state.revision)
         do {
-            if next != history { try await record.save(settings: next) }
+            if next != history { try await record.write(next) }
         } catch let error as EffectError where fresh == nil && error.code == .noSpace {
             // A full disk does not keep a host from rolling back to settings that it has a copy of.
         }
@@ -105,7 +105,7 @@ struct SettingsReader: Sendable {
         {
             return
         }
-        if saved != next { try await record.save(nextSettings: next) }
+        if saved != next { try await record.write(next) }
     }
 
     /// Saves the settings for a repair: the host's current ones, with those of a revision from the hub.
@@ -125,7 +125,7 @@ struct SettingsReader: Sendable {
         access.sshAuthorizedKeys = next.sshAuthorizedKeys
         access.userData = next.userData ?? [:]
         next.access = access
-        try await record.save(nextSettings: next)
+        try await record.write(next)
     }
 
     /// Returns the stages of a state without making its settings the current ones; none for a host without a cluster.
@@ -164,11 +164,11 @@ struct SettingsReader: Sendable {
     func save(access: HostSettings.Access) async throws {
         if var next = try? await record.nextSettings() {
             next.access = access
-            try await record.save(nextSettings: next)
+            try await record.write(next)
         }
         guard var history = try await record.settings() else { return }
         history.limit(to: access)
-        try await record.save(settings: history)
+        try await record.write(history)
     }
 
     /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used. The

@@ -42,7 +42,7 @@ struct SiteTrials: Sendable {
 
     /// Whether the host is a member of a cluster, or is joining one.
     func isMember() async throws -> Bool {
-        try await HostRecordFiles(directory: configuration.dataDirectory, files: effects.files).hasSettings()
+        try await StateStore(directory: configuration.dataDirectory, files: effects.files).hasSettings()
     }
 
     /// Returns what the hub has to know.

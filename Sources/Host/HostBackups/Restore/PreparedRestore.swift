@@ -33,7 +33,7 @@ public struct PreparedRestore: Sendable {
     }
 
     private static func parent(_ configuration: AgentConfiguration) -> String {
-        configuration.dataDirectory + "/restore"
+        StateFile.restore.path(in: configuration.dataDirectory)
     }
 
     /// Removes what the host has prepared, apart from the restore with this ID.

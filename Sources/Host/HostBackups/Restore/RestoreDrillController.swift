@@ -34,7 +34,7 @@ public struct RestoreDrillController: Component {
         self.logger = logger
     }
 
-    private var directory: String { configuration.dataDirectory + "/drill" }
+    private var directory: String { StateFile.drill.path(in: configuration.dataDirectory) }
 
     public func reconcile() async throws {
         // The plaintext of a drill that a crash has interrupted.

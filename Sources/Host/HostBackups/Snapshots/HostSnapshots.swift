@@ -19,15 +19,14 @@ public struct HostSnapshots: Sendable {
     private static let lastCopyLimit = 8
 
     let directory: String
-    private let record: HostRecordFiles
+    private let record: StateStore
 
-    public init(_ record: HostRecordFiles) {
-        directory = record.directory + "/archives"
+    public init(_ record: StateStore) {
+        directory = record.path(of: .archives)
         self.record = record
     }
 
     var files: any FileStore { record.files }
-    private var destinationPath: String { record.directory + "/snapshot-destination" }
 
     public func archivePath(of name: String) -> String { "\(directory)/\(name).tar.gz.age" }
     private func recordPath(of name: String) -> String { "\(directory)/\(name).json" }
@@ -101,21 +100,19 @@ public struct HostSnapshots: Sendable {
     }
 
     /// Returns `nil` if none is saved, or its file is damaged.
-    func destination() async throws -> SnapshotDestination? {
-        guard try await files.exists(destinationPath) else { return nil }
-        let bytes = try await files.read(destinationPath, limit: 4 << 20)
-        return (try? JSONValue(parsing: bytes)).map { SnapshotDestination(json: $0) }
-    }
+    func destination() async throws -> SnapshotDestination? { try? await record.read(SnapshotDestination.self) }
 
     func save(_ destination: SnapshotDestination) async throws {
         guard try await self.destination() != destination else { return }
-        try await files.writeDurably(destinationPath, destination.json.encoded, mode: 0o600)
+        try await record.write(destination)
     }
 
     /// Removes what would open an archive or a bucket.
     func removeSecrets() async throws {
         try await removeKeys()
-        if try await files.exists(destinationPath) { try await files.remove(destinationPath) }
+        if try await files.exists(record.path(of: .snapshotDestination)) {
+            try await record.remove(.snapshotDestination)
+        }
     }
 
     private func removeKeys() async throws {

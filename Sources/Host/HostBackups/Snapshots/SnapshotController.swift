@@ -21,7 +21,7 @@ public struct SnapshotController: Component {
 
     let configuration: AgentConfiguration
     let effects: HostEffects
-    let record: HostRecordFiles
+    let record: StateStore
     let access: SiteAccess
     let link: MachineLink
     let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
@@ -30,7 +30,7 @@ public struct SnapshotController: Component {
     var nextDeletion: Duration?
 
     public init(
-        configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, access: SiteAccess,
+        configuration: AgentConfiguration, effects: HostEffects, record: StateStore, access: SiteAccess,
         link: MachineLink, layerContent: @escaping @Sendable (BlobReference) async throws -> [UInt8], logger: Logger
     ) {
         self.configuration = configuration
@@ -44,7 +44,7 @@ public struct SnapshotController: Component {
 
     private var archives: HostSnapshots { HostSnapshots(record) }
     /// The directory of the datastore's snapshot until it is encrypted.
-    private var scratch: String { record.directory + "/snapshot-scratch" }
+    private var scratch: String { record.path(of: .snapshotScratch) }
     private var database: String { scratch + "/" + SnapshotArchive.database }
 
     public var copier: SnapshotCopier {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import HostStorage
 
 /// Where a host copies its archives. It is kept on the disk, because it is needed most while Kubernetes is down.
 struct SnapshotDestination: Sendable, Equatable {
@@ -23,3 +24,5 @@ extension SnapshotDestination {
         return json
     }
 }
+
+extension SnapshotDestination: StoredState { static var file: StateFile { .snapshotDestination } }

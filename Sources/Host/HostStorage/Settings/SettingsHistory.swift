@@ -10,13 +10,13 @@ public struct SettingsHistory: Sendable, Hashable {
 
     public init() {}
 
-    init(json: JSONValue) {
+    public init(json: JSONValue) {
         last = HostSettings(json: json)
         last?.json["before"] = nil
         before = json["before"].map(HostSettings.init(json:))
     }
 
-    var json: JSONValue {
+    public var json: JSONValue {
         var json = last?.json ?? [:]
         json["before"] = before?.json
         return json

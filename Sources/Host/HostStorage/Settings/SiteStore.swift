@@ -22,25 +22,27 @@ public struct SiteStore: Sendable {
         self.logger = logger
     }
 
-    public func userData() async -> HostUserData? { await read(DiskContent.userDataFile) { try HostUserData($0) } }
+    private var store: StateStore { StateStore(directory: directory, files: files) }
+
+    public func userData() async -> HostUserData? {
+        let file = RecoverableFile("\(directory)/\(DiskContent.userDataFile)", files: files)
+        return await ignoringDamage { try await file.document(logger: logger).map { try HostUserData($0) } }
+    }
 
     public func record() async -> SiteRecord {
-        await read("site-properties.json") { SiteRecord(json: $0) } ?? SiteRecord()
+        await ignoringDamage { try await store.read(SiteRecord.self) } ?? SiteRecord()
     }
 
     /// Returns the properties of the host's own user data.
     public func ownProperties() async -> SiteProperties { await userData()?.site ?? SiteProperties() }
 
-    public func save(_ record: SiteRecord) async throws {
-        try await RecoverableFile("\(directory)/site-properties.json", files: files).write(record.json)
-    }
+    public func save(_ record: SiteRecord) async throws { try await store.write(record) }
 
-    private func read<Value>(_ name: String, as parse: (JSONValue) throws -> Value) async -> Value? {
-        let path = "\(directory)/\(name)"
+    private func ignoringDamage<Value>(_ read: () async throws -> Value?) async -> Value? {
         do {
-            return try await RecoverableFile(path, files: files).document(logger: logger).map(parse)
+            return try await read()
         } catch {
-            logger.warning("ignoring a file's site properties", metadata: ["file": "\(path)", "error": "\(error)"])
+            logger.warning("ignoring a file's site properties", metadata: ["error": "\(error)"])
             return nil
         }
     }

@@ -29,7 +29,7 @@ public actor SiteDirectory {
         self.files = files
     }
 
-    private var path: String { configuration.dataDirectory + "/site.json" }
+    private var store: StateStore { StateStore(directory: configuration.dataDirectory, files: files) }
     nonisolated var ownServer: SocketEndpoint {
         SocketEndpoint(host: configuration.address, port: NodeSpecification.apiServerPort)
     }
@@ -103,10 +103,11 @@ public actor SiteDirectory {
 
     private func address() async throws -> SiteAddress? {
         if isLoaded { return known }
-        if try await files.exists(path) {
-            // A damaged file counts as missing. The hub knows the address too.
-            guard let bytes = try? await files.read(path, limit: 1 << 20) else { return nil }
-            known = (try? JSONValue(parsing: bytes)).flatMap { SiteAddress(json: $0) }
+        do {
+            known = try await store.read(SiteAddress.self)
+        } catch let error as EffectError where error.code == .corrupt {
+            // The hub knows the address too.
+            return nil
         }
         isLoaded = true
         return known
@@ -115,7 +116,7 @@ public actor SiteDirectory {
     public func learn(_ site: SiteAddress) async throws {
         // A file that cannot be read is replaced.
         guard (try? await address()) != site else { return }
-        try await files.writeDurably(path, site.json.encoded, mode: 0o600)
+        try await store.write(site)
         (known, isLoaded) = (site, true)
     }
 
@@ -125,7 +126,7 @@ public actor SiteDirectory {
     public func forget() async throws {
         hostCertificate = nil
         guard try await address() != nil else { return }
-        try await files.remove(path)
+        try await store.remove(.site)
         known = nil
     }
 }

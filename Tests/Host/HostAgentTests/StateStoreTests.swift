@@ -7,9 +7,9 @@ import Testing
 @testable import HostStorage
 
 @Suite("Files that a host keeps on its disk")
-struct HostRecordFilesTests {
-    private func record(_ files: MemoryFiles) -> HostRecordFiles {
-        HostRecordFiles(directory: "/var/lib/corbel", files: files)
+struct StateStoreTests {
+    private func record(_ files: MemoryFiles) -> StateStore {
+        StateStore(directory: "/var/lib/corbel", files: files)
     }
 
     @Test("An oversized journal is read at both ends, and does not keep the agent from starting")
@@ -19,11 +19,11 @@ struct HostRecordFilesTests {
         let (first, last) = (Array("first\n".utf8), Array("last\n".utf8))
         try await files.writeDurably(path, first + last, mode: 0o600)
         #expect(try await record(files).journal() == first + last)
-        let filling = [UInt8](repeating: 0, count: HostRecordFiles.journalLimit)
+        let filling = [UInt8](repeating: 0, count: StateStore.journalLimit)
         try await files.writeDurably(path, first + filling + last, mode: 0o600)
         let read = try #require(try await record(files).journal())
         #expect(read.starts(with: first) && read.suffix(last.count) == last[...])
-        #expect(read.count == HostRecordFiles.journalLimit + 1 && read[HostRecordFiles.journalLimit / 2] == 10)
+        #expect(read.count == StateStore.journalLimit + 1 && read[StateStore.journalLimit / 2] == 10)
     }
 
     @Test("A part of the journal that the disk cannot read costs only the entries in it")

@@ -2,7 +2,7 @@ public import CorbelAPI
 public import Effects
 public import Logging
 
-/// A small file that the agent cannot run without, with a copy of its last valid content next to it.
+/// A small file that others write too and that the agent needs, with a copy of its last valid content next to it.
 ///
 ///     agent.json             the file, which is never repaired: invalid content may be a user's edit
 ///     agent.json.last-good   the copy, updated while the file is valid, and used while it is not
@@ -10,7 +10,8 @@ public struct RecoverableFile: Sendable {
     private let path: String
     private let files: any FileStore
 
-    private var copyPath: String { path + ".last-good" }
+    static let copySuffix = ".last-good"
+    private var copyPath: String { path + Self.copySuffix }
 
     public init(_ path: String, files: any FileStore) {
         self.path = path

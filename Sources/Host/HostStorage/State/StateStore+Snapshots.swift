@@ -2,8 +2,8 @@ import Disruption
 import Effects
 
 /// Snapshots of the datastore. They share a disk with its data, so only a few are kept, and they leave a reserve free.
-extension HostRecordFiles {
-    private var snapshotDirectory: String { directory + "/snapshots" }
+extension StateStore {
+    private var snapshotDirectory: String { path(of: .snapshots) }
 
     /// Returns the path of the snapshot with the given name; `nil` if there is none.
     public func snapshot(named name: String) async throws -> String? {

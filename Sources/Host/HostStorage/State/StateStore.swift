@@ -3,20 +3,8 @@ import Disruption
 public import Effects
 public import HostStateMachine
 
-/// The agent's files on the persistent partition: the journal, downloaded content, the last settings and datastore
-/// snapshots.
-///
-///     journal            what the host was doing
-///     content/           the registry of ``ContentCache``
-///     trusted-keys/      the public keys of ``HostImages``, which the agent only reads
-///     settings.json      the settings of the bootstrap Secret and the Kubernetes layer, for the host's current
-///                        revision and the one before; see ``SettingsHistory``
-///     next-settings.json the same for the target revision of a task
-///     datastore-members  the last known number of members of the host's datastore
-///     restore/, drill/   the files of ``PreparedRestore`` and ``RestoreDrillController``
-///     renewing-certificates  exists while the host renews its Kubernetes certificates
-///     snapshots/         the newest two of the datastore: `<number>-<name>.db`
-public struct HostRecordFiles: Sendable {
+/// The agent's durable state: the entries of its data directory, which ``StateFile`` lists.
+public struct StateStore: Sendable {
     /// The largest part of the journal that is read, in bytes.
     static let journalLimit = 16 << 20
 
@@ -28,13 +16,11 @@ public struct HostRecordFiles: Sendable {
         self.files = files
     }
 
-    private var journalPath: String { directory + "/journal" }
-    public var contentDirectory: String { directory + "/content" }
-    public var trustedKeyDirectory: String { directory + "/trusted-keys" }
-    private var settingsPath: String { directory + "/settings.json" }
-    private var nextSettingsPath: String { directory + "/next-settings.json" }
-    private var memberCountPath: String { directory + "/datastore-members" }
-    public var renewalMarker: String { directory + "/renewing-certificates" }
+    private var journalPath: String { path(of: .journal) }
+    private var memberCountPath: String { path(of: .datastoreMembers) }
+    public var contentDirectory: String { path(of: .content) }
+    public var trustedKeyDirectory: String { path(of: .trustedKeys) }
+    public var renewalMarker: String { path(of: .renewalMarker) }
 
     public func prepare() async throws {
         try await files.makeDirectory(directory, mode: 0o700)
@@ -101,33 +87,10 @@ public struct HostRecordFiles: Sendable {
     }
 
     /// Whether the host has settings, and so is a member of a cluster or is joining one.
-    public func hasSettings() async throws -> Bool { try await files.exists(settingsPath) }
+    public func hasSettings() async throws -> Bool { try await files.exists(path(of: .settings)) }
 
-    public func settings() async throws -> SettingsHistory? {
-        try await json(at: settingsPath).map(SettingsHistory.init(json:))
-    }
+    public func settings() async throws -> SettingsHistory? { try await read(SettingsHistory.self) }
 
-    public func nextSettings() async throws -> HostSettings? {
-        try await json(at: nextSettingsPath).map(HostSettings.init(json:))
-    }
-
-    private func json(at path: String) async throws -> JSONValue? {
-        guard try await files.exists(path) else { return nil }
-        return try JSONValue(parsing: try await files.read(path, limit: 8 << 20))
-    }
-
-    public func save(settings: SettingsHistory) async throws {
-        try await files.writeDurably(settingsPath, settings.json.encoded, mode: 0o600)
-    }
-
-    public func save(nextSettings: HostSettings) async throws {
-        try await files.writeDurably(nextSettingsPath, nextSettings.json.encoded, mode: 0o600)
-    }
-
-    /// Removes the settings of a cluster that the host has left, and all other files about that cluster. The current
-    /// settings go last: an interrupted reset needs them to continue.
-    public func removeSettings() async throws {
-        for path in [renewalMarker, memberCountPath, nextSettingsPath] { try await files.remove(path) }
-        try await files.remove(settingsPath)
-    }
+    /// Returns the settings of the revision that a task leads to.
+    public func nextSettings() async throws -> HostSettings? { try await read(HostSettings.self) }
 }
