@@ -53,11 +53,14 @@ SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|Contr
 # Simulated worlds are pure, too, but take longer.
 WORLD_TESTS := ^SimulatorTests\.
 
+# Runs a group of tests, and repeats its failures last: thousands of lines of other tests follow a failure.
+swift_test = swift test --skip-build $(1) 2>&1 | tee .build/test.log || { grep -A 3 '^✘.*recorded an issue' .build/test.log; exit 1; }
+
 test: debug-tests ## everything that needs no cluster, no virtual machine and no browser
-	swift test --skip-build --filter '$(PURE_TESTS)'
-	swift test --skip-build --filter '$(WORLD_TESTS)'
-	swift test --skip-build --filter '$(SERVER_TESTS)'
-	swift test --skip-build --skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)'
+	$(call swift_test,--filter '$(PURE_TESTS)')
+	$(call swift_test,--filter '$(WORLD_TESTS)')
+	$(call swift_test,--filter '$(SERVER_TESTS)')
+	$(call swift_test,--skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)')
 	$(MAKE) seeds
 	$(FUZZ_PYTHON) -W ignore::ResourceWarning -m unittest test_survival
 	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
