@@ -30,7 +30,7 @@ MARK = ".corbel-lab"
 class Lab:
     """A context manager for use within `claim_directory` and `isolated`. Leaving it deletes the disks, not the logs."""
 
-    def __init__(self, directory: Path, groups: list[Path], hub_port: int = 7443):
+    def __init__(self, directory: Path, groups: list[Path], hub_port: int = network.HUB_PORT):
         self.directory = directory
         self.hub = Hub(directory, hub_port)
         self.hosts: dict[str, Host] = {}

@@ -11,6 +11,7 @@ BRIDGE = "site"
 # The bridge's own address. It is also the source of the tests' requests. The site has no router and no name server.
 HUB_ADDRESS = "192.0.2.1"
 VIRTUAL_IP = "192.0.2.10"
+HUB_PORT = 7443
 API_PORT = 6443
 
 

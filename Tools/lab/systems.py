@@ -11,7 +11,7 @@ from pathlib import Path
 
 from . import containers, distribution, programs, roots
 from .cache import CACHE, cached, fingerprint
-from .network import HUB_ADDRESS
+from .network import HUB_ADDRESS, HUB_PORT
 from .shell import CORBEL, PROJECT, LabError, run
 
 BUILDER = PROJECT / "Sources/Host/ImageBuilder"
@@ -23,11 +23,11 @@ EMULATOR_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_t
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
 if not distribution.IS_KUBEADM:
     BROKEN_KUBELET = "[Service]\nExecStart=\nExecStart=/bin/false\n"
-# Like a driver or a firewall rule that breaks only the way out of the site.
+# Like a driver or a firewall rule that breaks only the way to the hub. The tests call from the same address.
 ISOLATED_AGENT = f"""\
 [Service]
-ExecStartPre=-ip route add blackhole {HUB_ADDRESS}/32
-ExecStopPost=-ip route delete blackhole {HUB_ADDRESS}/32
+ExecStartPre=-ip rule add to {HUB_ADDRESS} ipproto tcp dport {HUB_PORT} blackhole
+ExecStopPost=-ip rule delete to {HUB_ADDRESS} ipproto tcp dport {HUB_PORT} blackhole
 """
 # Like a migration that fails halfway: no version of the hub can serve from what it leaves.
 BROKEN_HUB = """\

@@ -74,9 +74,9 @@ extension SiteContent.Revision {
     init(_ revision: ClusterRevision) {
         let layers = revision.layerContents.compactMap { Digest($0.digest) }.map { ContentItem.blob($0, .layers) }
         let images = Set(revision.layers.flatMap(\.images)).sorted().compactMap { ContentItem(image: $0) }
-        self.init(
-            name: revision.name, items: layers + images, systems: Self.files(revision.systemImages),
-            kubernetes: Self.files(revision.kubernetesImages), isMixed: revision.architectures.count > 1)
+        self.init(name: revision.name, items: layers + images, systems: Self.files(revision.systemImages))
+        kubernetes = Self.files(revision.kubernetesImages)
+        isMixed = revision.architectures.count > 1
     }
 
     private static func files(_ images: [String]) -> [ContentItem] {
