@@ -70,7 +70,7 @@ struct EdgeClusterStatus {
         }
     }
 
-    mutating func record(warnings: [Notice], now: Timestamp) {
+    mutating func record(warnings: [Finding], now: Timestamp) {
         let reason: ConditionReason = warnings.isEmpty ? .resolved : .resolvedWithWarnings
         set(.profilesResolved, .isTrue, reason, warnings.map(\.message).joined(separator: "; "), now)
     }

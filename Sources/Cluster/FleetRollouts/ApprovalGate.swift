@@ -26,7 +26,7 @@ public struct ApprovalGate: Sendable {
             snapshot[ClusterRevision.key(namespace: update.namespace, name: update.toRevision)] != nil
         else { return "it does not lead to the cluster's latest revision" }
         if let quarantine = snapshot.quarantine(of: update) { return quarantine.message }
-        if update.plan.warnings.contains(.revertEnded) { return Notice.revertEnded.message }
+        if update.plan.warnings.contains(.revertEnded) { return Finding.revertEnded.message }
         if let downtime = update.plan.downtime, !allowsDowntime { return "it causes downtime: \(downtime)" }
         if awaitsForecast(update) { return Self.notRehearsed }
         return requiresForecasts ? forecastBlocker(of: update, in: cluster, snapshot, now: now) : nil

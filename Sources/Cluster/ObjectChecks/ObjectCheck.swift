@@ -56,9 +56,9 @@ public struct ObjectCheck {
 
     private var changesWorkloads: Bool { results.contains { $0.entry.object.groupKind.group == APIGroup.apps } }
 
-    private static func findings(_ problems: [(RevisionObjects.Entry, OfflineCheck.Problem?)]) -> [PreflightFinding] {
+    private static func findings(_ problems: [(RevisionObjects.Entry, OfflineCheck.Problem?)]) -> [Finding] {
         var missing: Set<OfflineCheck.Problem> = []
-        let all = problems.compactMap { entry, problem -> PreflightFinding? in
+        let all = problems.compactMap { entry, problem -> Finding? in
             guard let problem else { return nil }
             if case .refused = problem { return finding(problem, of: entry) }
             return missing.insert(problem).inserted ? finding(problem, of: entry) : nil
@@ -70,25 +70,25 @@ public struct ObjectCheck {
         return listed
     }
 
-    private static func finding(_ problem: OfflineCheck.Problem, of entry: RevisionObjects.Entry) -> PreflightFinding {
+    private static func finding(_ problem: OfflineCheck.Problem, of entry: RevisionObjects.Entry) -> Finding {
         let object = entry.object
         let name = [object.namespace, object.name].filter { !$0.isEmpty }.joined(separator: "/")
         let subject = "\(object.kind) \(name) of the layer \(entry.layer)"
         return switch problem {
         case .refused(let message) where indirectCauses.contains(where: { message.contains($0) }):
-            PreflightFinding(
+            Finding(
                 .risks, .objectRefused, message: "the API server now refuses \(subject): \(message)",
                 remedy: "correct the layer, unless this update also removes the cause")
         case .refused(let message):
-            PreflightFinding(
+            Finding(
                 .blocks, .objectRefused, message: "the API server refuses \(subject): \(message)",
                 remedy: "correct the layer's values or manifests, or use another version of its pack")
         case .kindMissing(let kind):
-            PreflightFinding(
+            Finding(
                 .risks, .kindMissing, message: "\(subject) needs the kind \(kind), which no layer up to it defines",
                 remedy: "add its CustomResourceDefinition to this or an earlier layer, unless an operator creates it")
         case .namespaceMissing(let namespace):
-            PreflightFinding(
+            Finding(
                 .risks, .namespaceMissing,
                 message: "\(subject) needs the Namespace \(namespace), which no layer up to it creates",
                 remedy: "add the Namespace to this layer or an earlier one, unless it exists")

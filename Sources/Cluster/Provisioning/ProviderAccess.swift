@@ -13,14 +13,14 @@ public struct ProviderAccess: Sendable {
     }
 
     /// Returns what would keep the provider from creating the machines of a cluster's pools.
-    public func findings(of cluster: EdgeCluster, credentials: Secret?) async -> [PreflightFinding] {
-        var findings: [PreflightFinding] = []
+    public func findings(of cluster: EdgeCluster, credentials: Secret?) async -> [Finding] {
+        var findings: [Finding] = []
         for pool in cluster.pools {
             guard let template = pool.machineTemplate else { continue }
             let result = await call(cluster, credentials, within: .seconds(60)) { try await $0.check(template) }
             guard case .failure(let error) = result else { continue }
             findings.append(
-                PreflightFinding(
+                Finding(
                     error.reason == .unavailable ? .risks : .blocks, .providerFailed,
                     message: "cannot create the machines of the pool \(pool.name): \(error.description)",
                     remedy: "see that \(error.remedy)"))

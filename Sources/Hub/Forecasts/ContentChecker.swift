@@ -45,12 +45,12 @@ public struct ContentChecker: Sendable {
     }
 
     /// Only warns, since the cluster may have no ARM64 host.
-    private func missingARM64Images(of target: ClusterRevision) async throws -> [PreflightFinding] {
-        var findings: [PreflightFinding] = []
+    private func missingARM64Images(of target: ClusterRevision) async throws -> [Finding] {
+        var findings: [Finding] = []
         for case let image? in [target.arm64OSImage, target.arm64KubernetesImage] {
             guard try await registry.size(ofImage: image, in: target.namespace) == nil else { continue }
             findings.append(
-                PreflightFinding(
+                Finding(
                     .warns, .platformMismatch, message: "the hub lacks \(image), which ARM64 hosts need",
                     remedy: "push it with `corbel image push`"))
         }
@@ -58,14 +58,14 @@ public struct ContentChecker: Sendable {
     }
 
     /// Returns the finding for a plan with a new, quarantined system image. A forecast would keep it after the release.
-    public func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> PreflightFinding?
+    public func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> Finding?
     {
         guard let quarantine = try await client.quarantine(of: target.systemImages, in: cluster.namespace) else {
             return nil
         }
         let images = try await running(in: cluster)?.systemImages
         guard images != target.systemImages else { return nil }
-        return PreflightFinding(
+        return Finding(
             images == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy)
     }
 
@@ -115,14 +115,14 @@ public struct ContentChecker: Sendable {
 
     private static func finding(
         missing images: [String], from target: ClusterRevision, of cluster: EdgeCluster
-    ) -> PreflightFinding {
+    ) -> Finding {
         let names = images.prefix(3).joined(separator: ", ") + (images.count > 3 ? " and \(images.count - 3) more" : "")
         let missing = Set(images)
         let layers = target.layers.filter { !missing.isDisjoint(with: $0.images) }.map(\.name).joined(separator: ", ")
         let push =
             "push a bundle with the images: `corbel bundle create`, then `corbel bundle push`; if no host pulls an "
             + "image, add it to pack.content.excludeImages in the values of its layer (\(layers))"
-        return PreflightFinding(
+        return Finding(
             cluster.isAirGapped ? .blocks : .warns, .containerImageMissing,
             message: "the hub's registry lacks container images: \(names)",
             remedy: cluster.isAirGapped ? push : "unless the hosts have them or reach their registries, \(push)")

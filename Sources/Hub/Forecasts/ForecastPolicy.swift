@@ -47,20 +47,20 @@ enum ForecastPolicy {
         imageBytes: Int64?
     ) -> Result<ProposedChange, ForecastFailure> {
         guard let cluster else {
-            return .failure(ForecastFailure("ClusterMissing", "there is no cluster \(update.clusterName)"))
+            return .failure(ForecastFailure(.clusterMissing, "there is no cluster \(update.clusterName)"))
         }
         let names = [cluster.currentRevision ?? update.fromRevision, update.toRevision]
         let found = names.compactMap { name in revisions.first { $0.name == name } }
         guard let from = found.first, let to = found.last, found.count == names.count else {
             let missing = names.filter { name in !revisions.contains { $0.name == name } }
             return .failure(
-                ForecastFailure("RevisionMissing", "there is no revision \(missing.joined(separator: " and no "))"))
+                ForecastFailure(.revisionMissing, "there is no revision \(missing.joined(separator: " and no "))"))
         }
         let count = update.plan.hosts.count
         guard count <= hostLimit else {
             let advice = "`corbel plan \(cluster.name) -n \(cluster.namespace) --rehearse` has no limit"
             return .failure(
-                ForecastFailure("TooManyHosts", "\(count) hosts exceed the limit of \(hostLimit): \(advice)"))
+                ForecastFailure(.tooManyHosts, "\(count) hosts exceed the limit of \(hostLimit): \(advice)"))
         }
         return .success(
             ProposedChange(
@@ -80,7 +80,7 @@ enum ForecastPolicy {
         case .refused(let failure):
             forecast = ForecastRecord { record in
                 record.toRevision = update.toRevision
-                record.refusal = failure.notice
+                record.refusal = failure.finding
                 record.contentCheck = content
             }
         }

@@ -121,7 +121,7 @@ public struct ForecastService: Sendable {
             outcome = try await self.outcome(for: update, history, content)
         } catch let error where (error as? StatusError)?.isTransient != true {
             try Task.checkCancellation()
-            outcome = .refused(ForecastFailure("ForecastFailed", "\(error)"))
+            outcome = .refused(ForecastFailure(.forecastFailed, "\(error)"))
         }
         guard let outcome else { return }
         if try await !write(outcome, content, to: update) { rejected.insert(update.uid) }
@@ -176,7 +176,7 @@ public struct ForecastService: Sendable {
             } catch let error as StatusError where error.isTransient {
                 throw error
             } catch {
-                return .refused(ForecastFailure("RevisionMissing", "cannot read \(revision.name): \(error)"))
+                return .refused(ForecastFailure(.revisionMissing, "cannot read \(revision.name): \(error)"))
             }
         }
         let proposal = ForecastPolicy.change(

@@ -49,13 +49,13 @@ public final class ProgramRehearser: UpdateRehearser {
         do {
             result = try await commands.run(command)
         } catch let error as EffectError where error.code == .timeout {
-            return Self.refused("TimedOut", "the rehearsal timed out after \(Self.timeout.goNotation)")
+            return Self.refused(.timedOut, "the rehearsal timed out after \(Self.timeout.goNotation)")
         } catch let error as EffectError {
-            return Self.refused("StartFailed", error.message)
+            return Self.refused(.startFailed, error.message)
         }
         guard result.isSuccess, !result.isTruncated else {
             let errors = String(repairing: result.errorOutput).trimmingLineEnd
-            return Self.refused("Failed", errors.isEmpty ? "the rehearsal ended with \(result.termination)" : errors)
+            return Self.refused(.forecastFailed, errors.isEmpty ? "the rehearsal ended with \(result.termination)" : errors)
         }
         return Self.outcome(result.output)
     }
@@ -64,16 +64,16 @@ public final class ProgramRehearser: UpdateRehearser {
         do {
             let json = try JSONValue(parsing: output)
             if let forecast = json["forecast"] { return .forecast(forecast) }
-            if let notice = json["refused"].flatMap(Notice.decodeField) {
-                return refused(notice.reason, notice.message)
+            if let finding = json["refused"].flatMap(Finding.decodeField) {
+                return refused(finding.reason ?? .forecastFailed, finding.message)
             }
-            return refused("Failed", "the rehearsal returned no result")
+            return refused(.forecastFailed, "the rehearsal returned no result")
         } catch {
-            return refused("Failed", "the rehearsal returned no JSON document: \(error)")
+            return refused(.forecastFailed, "the rehearsal returned no JSON document: \(error)")
         }
     }
 
-    private static func refused(_ reason: String, _ message: String) -> RehearsalOutcome {
+    private static func refused(_ reason: Finding.Reason, _ message: String) -> RehearsalOutcome {
         .refused(ForecastFailure(reason, message))
     }
 }

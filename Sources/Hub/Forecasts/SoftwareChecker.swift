@@ -21,7 +21,7 @@ public struct SoftwareChecker: Sendable {
     /// Returns the problems of a change from `running` to `target`, each once for all architectures.
     func findings(
         of target: ClusterRevision, after running: ClusterRevision?, in cluster: EdgeCluster
-    ) async throws -> [PreflightFinding] {
+    ) async throws -> [Finding] {
         var inventories: [String: ImageInventory] = [:]
         for case let revision? in [target, running] {
             for image in revision.systemImages + revision.kubernetesImages where inventories[image] == nil {
@@ -34,8 +34,8 @@ public struct SoftwareChecker: Sendable {
             hosts = try await client.find(
                 EdgeHost.self, namespace: cluster.namespace, names: Array(names.prefix(EdgeCluster.hostLimit)))
         }
-        var seen: Set<PreflightFinding> = []
-        return target.architectures.flatMap { architecture -> [PreflightFinding] in
+        var seen: Set<Finding> = []
+        return target.architectures.flatMap { architecture -> [Finding] in
             let software = { HostSoftware(of: $0, on: architecture, inventories: inventories, hosts: hosts) }
             let previous = running?.architectures.contains(architecture) == true ? running : nil
             return software(target).findings(after: previous.map(software)).filter { seen.insert($0).inserted }

@@ -76,7 +76,7 @@ struct SettingsTests {
         world.approve()
         world.run(rounds: 200) { $0.update?.phase == .completed }
         change("sshAuthorizedKeys", to: [.string(Self.key)], in: &world)
-        #expect(latest()?.layers == second.layers && world.update?.plan.warnings.first?.reason == "RevertEnded")
+        #expect(latest()?.layers == second.layers && world.update?.plan.warnings.first?.reason == .revertEnded)
     }
 
     @Test("An old revision that a site reports, or a restore brings back, does not lower the retention")

@@ -65,12 +65,12 @@ struct KubeProxyReplacementTests {
     func warnsOfRemains(before: String, warns: Bool) throws {
         var changed = stack(Self.disabled, replaces: true, apiHost: "127.0.0.1")
         changed.running = stack(before, replaces: true, apiHost: "127.0.0.1").revision
-        #expect(try #require(changed.resolved).warnings.contains { $0.reason == "KubeProxyRemains" } == warns)
+        #expect(try #require(changed.resolved).warnings.contains { $0.reason == .kubeProxyRemains } == warns)
     }
 
     @Test("Without kube-proxy and Cilium, a plan warns that Services may not work")
     func warnsWithoutProxy() throws {
         let other = stack(Self.disabled).with { $0.manifest = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}" }
-        #expect(try #require(other.resolved).warnings.contains { $0.reason == "NoServiceProxy" })
+        #expect(try #require(other.resolved).warnings.contains { $0.reason == .noServiceProxy })
     }
 }

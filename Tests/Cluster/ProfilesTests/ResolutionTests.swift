@@ -19,7 +19,7 @@ struct ResolutionTests {
         #expect(revision.layers.last?.valuesText == "replicas: 2\n")
         #expect(revision.layers.last?.manifests.map(\.name) == ["extra"])
         #expect(revision.profiles.map(\.name) == ["infra", "services"])
-        #expect(fixture.resolved?.warnings.map(\.reason) == ["UnreadValue", "UnreadValue", "UnreadValue"])
+        #expect(fixture.resolved?.warnings.map(\.reason) == [.unreadValue, .unreadValue, .unreadValue])
         #expect(fixture.resolved == fixture.resolved)
     }
 

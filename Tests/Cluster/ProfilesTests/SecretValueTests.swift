@@ -120,7 +120,7 @@ struct SecretValueTests {
         }
         let resolved = try #require(fixture.resolved, "\(fixture.problems)")
         #expect(fixture.revision?.layers.last?.exposesSensitiveValues == isExposed)
-        let warning = resolved.warnings.first { $0.reason == "SensitiveValueOutsideSecret" }
+        let warning = resolved.warnings.first { $0.reason == .sensitiveValueOutsideSecret }
         #expect((warning?.message.contains("\(kind) c, ") == true) == isExposed)
         #expect(!JSONValue.array(filled(resolved)).encodedText.contains("aaaaaaaa"))
     }

@@ -47,7 +47,7 @@ struct StorageProbeTests {
             $0.addOn += "\n    readyToProceed: [{name: p, object: \(object), path: \(path), notIn: [bad]}]"
         }
         let resolved = try #require(fixture.resolved, "\(fixture.problems)")
-        #expect(resolved.warnings.filter { $0.reason == "ProbeMismatch" }.count == warnings)
+        #expect(resolved.warnings.filter { $0.reason == .probeMismatch }.count == warnings)
     }
 
     @Test(

@@ -83,19 +83,19 @@ struct ProviderTests {
         #expect(names == ["corbel-0-a"])
     }
 
-    private static let verdicts: [(Int, String, [PreflightFinding.Severity], String)] = [
+    private static let verdicts: [(Int, String, [Finding.Severity], String)] = [
         (200, "", [], ""), (401, "", [.blocks], "credentials"), (503, "", [.risks], "reachable"),
         (422, "QuotaExceeded", [.blocks, .blocks], "quota"), (422, "NetworkNotFound", [.blocks, .blocks], "network"),
     ]
 
     @Test("A plan has a finding for each refused pool, or one for all", arguments: verdicts)
-    func findings(status: Int, reason: String, severities: [PreflightFinding.Severity], remedy: String) async throws {
+    func findings(status: Int, reason: String, severities: [Finding.Severity], remedy: String) async throws {
         let provider = try webhook(status, #"{"reason": "\#(reason)"}"#)
         var cluster = EdgeCluster(name: "edge")
         cluster.spec = ["pools": [["machineTemplate": [:]], ["hosts": ["a"]], ["machineTemplate": [:]]]]
         let access = ProviderAccess(time: ManualClock()) { _, _ in provider }
         let found = await access.findings(of: cluster, credentials: nil)
-        let actual: [PreflightFinding.Severity] = found.map { $0.severity }
+        let actual: [Finding.Severity] = found.map { $0.severity }
         #expect(actual == severities)
         for finding in found { #expect(finding.remedy.contains(remedy)) }
     }

@@ -41,7 +41,7 @@ struct HostSoftwareTests {
         _ target: HostSoftware, after running: HostSoftware? = nil, _ starts: [String],
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
-        let lines = target.findings(after: running).map { $0.line }
+        let lines = target.findings(after: running).map { $0.summary }
         let matches = lines.elementsEqual(starts) { $0.hasPrefix($1) }
         #expect(matches, "\(lines)", sourceLocation: sourceLocation)
     }

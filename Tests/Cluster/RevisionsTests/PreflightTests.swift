@@ -328,7 +328,7 @@ struct PreflightTests {
         var site = Site()
         site.change("m1") { $0.inventory.discardedFiles = ["/etc/ceph/keyring", "/etc/cephfs"] }
         #expect(
-            site.preflight.findings.filter { $0.reason == .filesDiscarded }.map(\.line) == [
+            site.preflight.findings.filter { $0.reason == .filesDiscarded }.map(\.summary) == [
                 "warning: the new OS image discards what was changed on m1 in /etc/ceph/keyring, /etc/cephfs"
             ])
         var target = RevisionFixture().revision

@@ -6,7 +6,7 @@ import Testing
 struct UnmigratableMachineTests {
     private func findings(
         own: String?, ofCluster: String?, isMigratable: Bool, kubernetes: String = "1.33.7", leaving: [String] = []
-    ) -> [PreflightFinding] {
+    ) -> [Finding] {
         let condition: JSONValue = ["type": "LiveMigratable", "status": isMigratable ? "True" : "False"]
         var instance = Unstructured(json: ["status": ["phase": "Running", "nodeName": "b", "conditions": [condition]]])
         instance.json["spec", "evictionStrategy"] = own.map { .string($0) }
@@ -27,8 +27,8 @@ struct UnmigratableMachineTests {
             ("LiveMigrate", nil, true, nil), ("LiveMigrate", nil, false, .blocks), (nil, "LiveMigrate", false, .blocks),
             (nil, "LiveMigrateIfPossible", true, nil), (nil, "LiveMigrateIfPossible", false, .risks),
             ("None", "LiveMigrate", true, .risks), (nil, nil, true, .risks), ("External", nil, false, nil),
-        ] as [(String?, String?, Bool, PreflightFinding.Severity?)])
-    func findsMachine(own: String?, ofCluster: String?, isMigratable: Bool, expected: PreflightFinding.Severity?) {
+        ] as [(String?, String?, Bool, Finding.Severity?)])
+    func findsMachine(own: String?, ofCluster: String?, isMigratable: Bool, expected: Finding.Severity?) {
         #expect(findings(own: own, ofCluster: ofCluster, isMigratable: isMigratable).first?.severity == expected)
     }
 

@@ -135,7 +135,7 @@ struct UpdatePlanTests {
                 $0["os"].packVersion = "2.2.0"
                 $0["metallb"].values = ["speaker": ["logLevel": "debug"]]
             }.revision, hosts: [hosts[1]], pools: ["cp"],
-            warnings: [Notice(reason: "UnlistedNetwork", message: "Cilium is not listed")])
+            warnings: [Finding(.warns, .notTested, message: "Cilium is not listed")])
         #expect(
             one.text == """
                 Cluster berlin: berlin-1-1-aaaaaaaaaa -> berlin-1-2-bbbbbbbbbb

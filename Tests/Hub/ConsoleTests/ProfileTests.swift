@@ -83,7 +83,7 @@ private struct ProfileCheck: AdmissionPlugin {
     ])
     func locatesWhatAPlanReports(message: String, field: String, line: Int) {
         let profile = Self.profile("1.0.0", values: "charts:\n  web:\n    prot: 80\n    a.b: 1\n")
-        let finding = ProfileFinding(planned: message, isError: false, in: profile)
+        let finding = Finding(planned: message, isError: false, in: profile)
         #expect(finding.field == field)
         #expect(finding.line ?? 0 == line)
     }

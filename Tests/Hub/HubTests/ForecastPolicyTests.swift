@@ -63,7 +63,7 @@ struct ForecastPolicyTests {
         func reason(_ update: ClusterUpdate, _ cluster: EdgeCluster?, _ revisions: [ClusterRevision]) -> String {
             switch proposal(update, cluster, revisions) {
             case .success(let change): change.from.name + " " + change.to.name
-            case .failure(let failure): failure.reason
+            case .failure(let failure): failure.reason.rawValue
             }
         }
         let update = ForecastSample.update()

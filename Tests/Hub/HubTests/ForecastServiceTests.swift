@@ -188,10 +188,10 @@ struct ForecastServiceTests {
 
     @Test(
         "The findings about an update's content are recorded, and all but warnings make it unsafe",
-        arguments: [PreflightFinding.Severity.blocks, .warns])
-    func recordsContentFindings(severity: PreflightFinding.Severity) async throws {
+        arguments: [Finding.Severity.blocks, .warns])
+    func recordsContentFindings(severity: Finding.Severity) async throws {
         var content = ContentCheck()
-        content.findings = [PreflightFinding(severity, .objectRefused, message: "refused", remedy: "correct it")]
+        content.findings = [Finding(severity, .objectRefused, message: "refused", remedy: "correct it")]
         try await withService(content: content) { fixture in
             _ = try await fixture.client.create(ForecastSample.update(hosts: 0), by: "test")
             await fixture.rehearser.open()
@@ -223,7 +223,7 @@ struct ForecastServiceTests {
     @Test("A failed rehearsal is recorded and not retried; a removed forecast is created again")
     func recordsFailureWithoutRetry() async throws {
         let outcome: @Sendable (Int) -> RehearsalOutcome = { number in
-            number == 1 ? .refused(ForecastFailure("DoesNotComeUp", "no")) : .forecast(ForecastSample.forecast)
+            number == 1 ? .refused(ForecastFailure(.doesNotComeUp, "no")) : .forecast(ForecastSample.forecast)
         }
         try await withService(outcome) { fixture in
             _ = try await fixture.client.create(ForecastSample.update(), by: "test")

@@ -88,11 +88,11 @@ struct RehearsalCommandTests {
         (.exited(0), #"{"forecast": {"safe": true}}"#, "", .forecast(["safe": true])),
         (
             .exited(0), #"{"refused": {"reason": "DoesNotComeUp", "message": "no"}}"#, "",
-            .refused(ForecastFailure("DoesNotComeUp", "no"))
+            .refused(ForecastFailure(.doesNotComeUp, "no"))
         ),
-        (.exited(0), "{}", "", .refused(ForecastFailure("Failed", "the rehearsal returned no result"))),
-        (.exited(1), "", "error: no memory\n", .refused(ForecastFailure("Failed", "error: no memory"))),
-        (.signalled(4), "", "", .refused(ForecastFailure("Failed", "the rehearsal ended with signalled(4)"))),
+        (.exited(0), "{}", "", .refused(ForecastFailure(.forecastFailed, "the rehearsal returned no result"))),
+        (.exited(1), "", "error: no memory\n", .refused(ForecastFailure(.forecastFailed, "error: no memory"))),
+        (.signalled(4), "", "", .refused(ForecastFailure(.forecastFailed, "the rehearsal ended with signalled(4)"))),
     ]
 
     @Test("The program gives an outcome however it ends", arguments: results.indices)
@@ -114,6 +114,6 @@ struct RehearsalCommandTests {
             Issue.record("\(outcome)")
             return
         }
-        #expect(failure.reason == reason)
+        #expect(failure.reason.rawValue == reason)
     }
 }

@@ -74,7 +74,7 @@ public struct FleetChecker: Sendable {
         var checks = SpecChecks(input: input, hosts: hosts)
         do {
             var plan = try await input.plan(readsLayers: false)
-            checks.resolution = .success(plan.plan.warnings.filter { $0.reason != "NotTested" })
+            checks.resolution = .success(plan.plan.warnings.filter { $0.reason != .notTested })
             var images = images
             plan.images = try await images.status(of: plan.revision)
             checks.missingImages = input.preflight(of: plan, now: now).findings.filter {

@@ -8,9 +8,9 @@ struct SpecChecks {
     let input: PlanInput
     let hosts: [EdgeHost]
     /// The warnings of the cluster's resolution, or why it fails.
-    var resolution: Result<[Notice], UserFacingError> = .success([])
+    var resolution: Result<[Finding], UserFacingError> = .success([])
     /// The preflight findings about a system image or a Kubernetes image that the hub does not have.
-    var missingImages: [PreflightFinding] = []
+    var missingImages: [Finding] = []
 
     private var cluster: EdgeCluster { input.cluster }
 

@@ -172,7 +172,7 @@ public struct PlanDraft: Sendable {
     }
 
     /// Checks the provider of a cluster that is being created, or whose spec or credentials change.
-    private func providerFindings(of input: PlanInput) async throws -> [PreflightFinding] {
+    private func providerFindings(of input: PlanInput) async throws -> [Finding] {
         guard let infrastructure = input.cluster.infrastructure else { return [] }
         let key = Secret.key(namespace: input.cluster.namespace, name: infrastructure.credentialsFrom?.name ?? "")
         let secret = snapshot.objects[key]
@@ -184,12 +184,12 @@ public struct PlanDraft: Sendable {
     }
 
     /// Warns of each changed `machineTemplate`, because it replaces no machine.
-    static func templateFindings(from old: [HostPool], to new: [HostPool]) -> [PreflightFinding] {
-        new.compactMap { pool -> PreflightFinding? in
+    static func templateFindings(from old: [HostPool], to new: [HostPool]) -> [Finding] {
+        new.compactMap { pool -> Finding? in
             guard let before = old.first(where: { $0.name == pool.name })?.machineTemplate,
                 let after = pool.machineTemplate, before.json != after.json
             else { return nil }
-            var finding = PreflightFinding(json: [:])
+            var finding = Finding(json: [:])
             finding.severity = .warns
             finding.message = "the new machineTemplate of the pool \(pool.name) does not change its existing machines"
             finding.remedy =

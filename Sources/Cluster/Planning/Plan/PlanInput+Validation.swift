@@ -49,9 +49,9 @@ extension PlanInput {
         return FailedPlan(cluster: cluster.key, failure: failure, lacksObjects: projectSecrets[name] == nil)
     }
 
-    var userDataWarnings: [Notice] {
+    var userDataWarnings: [Finding] {
         ClusterValidation.userDataWarnings(of: cluster, secrets: userDataSecrets, readYAML: Self.readYAML)
-            .map { Notice(reason: "UserDataWarning", message: $0) }
+            .map { Finding(.warns, .userDataWarning, message: $0) }
     }
 
     private var userDataSecrets: [Secret] {

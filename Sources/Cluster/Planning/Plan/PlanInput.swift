@@ -43,14 +43,14 @@ struct PlanInput: Sendable {
     }
 
     /// Returns what the change adds that is not tested. A cluster that runs it already gets no warning.
-    private func supportWarnings(for target: ClusterRevision) -> [Notice] {
+    private func supportWarnings(for target: ClusterRevision) -> [Finding] {
         let warnings = supportWarnings(for: target, in: cluster)
         guard let before, let current else { return warnings }
         let known = supportWarnings(for: current, in: before)
         return warnings.filter { !known.contains($0) }
     }
 
-    private func supportWarnings(for revision: ClusterRevision, in cluster: EdgeCluster) -> [Notice] {
+    private func supportWarnings(for revision: ClusterRevision, in cluster: EdgeCluster) -> [Finding] {
         let system = packs.first { $0.packName == revision.osPack && $0.version == revision.osVersion }
         let warnings = SupportMatrix.warnings(
             for: revision, in: cluster, osRelease: system?.osRelease, hosts: edgeHosts)

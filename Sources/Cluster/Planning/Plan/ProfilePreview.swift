@@ -16,7 +16,7 @@ public struct ProfilePreview: Sendable {
 
     public var cluster: String
     public var effect: Effect
-    public var warnings: [Notice] = []
+    public var warnings: [Finding] = []
 
     /// Plans the named clusters of the profile's project with `profile` in place of the stored one. Writes nothing.
     ///

@@ -57,7 +57,7 @@ public final class PlanningClient: PlanningService {
         return ContentCheck(json: response)
     }
 
-    public func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding] {
+    public func checkProvider(_ request: PlanRequest) async throws -> [Finding] {
         let response = try await reporting("checking the provider of \(request.cluster.name)") {
             try await self.post("provider", request)
         }

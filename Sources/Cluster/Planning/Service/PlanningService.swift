@@ -13,7 +13,7 @@ public protocol PlanningService: Sendable {
 
     /// Has the cluster's provider check the machine templates. The request's only object is the Secret with the
     /// credentials.
-    func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding]
+    func checkProvider(_ request: PlanRequest) async throws -> [Finding]
 
     /// Requests the workloads of an EdgeCluster from its site. The report says why if that is not possible.
     func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads
@@ -44,7 +44,7 @@ public enum PlanResolution: Sendable, Hashable {
             self = .invalid((json["problems"]?.arrayValue ?? []).compactMap(\.stringValue))
             return
         }
-        let warnings = (json["warnings"]?.arrayValue ?? []).map { Notice(json: $0) }
+        let warnings = (json["warnings"]?.arrayValue ?? []).map { Finding(json: $0) }
         self = .resolved(ResolvedRevision(spec: spec, warnings: warnings))
     }
 }

@@ -8,7 +8,7 @@ struct PackDependencies {
     private static let kubernetes = "kubernetes"
 
     private(set) var problems: [ProfileProblem] = []
-    private(set) var warnings: [Notice] = []
+    private(set) var warnings: [Finding] = []
 
     init(of layers: [LayerSource]) {
         for source in layers {
@@ -17,7 +17,7 @@ struct PackDependencies {
                 let other = layers.first { isKubernetes ? $0.layer.type == .k8s : $0.pack?.packName == dependency.pack }
                 guard let message = Self.violation(of: dependency, by: other?.pack?.version) else { continue }
                 if isKubernetes {
-                    warnings.append(source.warning("UnsupportedKubernetes", message))
+                    warnings.append(source.warning(.unsupportedKubernetes, message))
                 } else {
                     problems.append(source.problem(.dependency, field: source.packField, message))
                 }

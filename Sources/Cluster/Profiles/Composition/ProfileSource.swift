@@ -57,8 +57,8 @@ struct LayerSource {
             message)
     }
 
-    func warning(_ reason: String, _ message: String) -> Notice {
-        Notice(reason: reason, message: "layer \(layer.name): \(message.prefix(500))")
+    func warning(_ reason: Finding.Reason, _ message: String) -> Finding {
+        Finding(.warns, reason, message: "layer \(layer.name): \(message.prefix(500))")
     }
 }
 

@@ -15,7 +15,7 @@ struct ChartRendering {
     private(set) var clusterScoped = BuiltInKinds.clusterScoped
     private(set) var requests: [ResolutionRequest] = []
     private(set) var problems = ProblemList()
-    private(set) var warnings: [Notice] = []
+    private(set) var warnings: [Finding] = []
 
     init(results: [ResolutionRequest: ResolutionResult], kubernetesVersion: String) {
         self.results = results
@@ -50,7 +50,7 @@ struct ChartRendering {
         // A chart may check the length of a value, or split it.
         if !source.differsOnlyInStrings { source.altered = result(of: altered, for: nil, in: layer) }
         if case .objects(_, let messages)? = results[.chart(request)] {
-            warnings += messages.map { layer.warning("UncheckedSchema", "chart \(chart.name): \($0)") }
+            warnings += messages.map { layer.warning(.uncheckedSchema, "chart \(chart.name): \($0)") }
         }
         define(objects)
         return source

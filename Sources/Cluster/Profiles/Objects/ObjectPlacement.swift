@@ -11,7 +11,7 @@ struct ObjectPlacement {
     /// The objects of each layer.
     private(set) var objects: [[Unstructured]]
     private(set) var problems = ProblemList()
-    private(set) var warnings: [Notice] = []
+    private(set) var warnings: [Finding] = []
 
     init(layers: [LayerSource], clusterScoped: Set<GroupKind>) {
         self.layers = layers
@@ -41,7 +41,7 @@ struct ObjectPlacement {
         for name in Set(settings.namespaces + metadata.keys).sorted() {
             guard used.contains(name) else {
                 let message = "the metadata for namespace \(name) has no effect: the layer does not use it"
-                warnings.append(layers[layer].warning("UnreadValue", message))
+                warnings.append(layers[layer].warning(.unreadValue, message))
                 continue
             }
             var namespace = Unstructured(json: ["apiVersion": "v1", "kind": "Namespace"])
@@ -77,7 +77,7 @@ struct ObjectPlacement {
         } else if object.hasKind(CustomResourceDefinition.groupKind), object.isKept {
             // Helm skips what a chart has in crds/ if it exists.
             let message = "\(object.key) differs from the one in layer \(owner), which is the one that is applied"
-            warnings.append(layers[layer].warning("DuplicateDefinition", message))
+            warnings.append(layers[layer].warning(.duplicateDefinition, message))
         } else {
             errors.append((.string(object.key.description), "layer \(owner) already has this object"))
         }

@@ -14,7 +14,7 @@ struct LayerRendering {
     /// The sources of each layer that has been added.
     private var sources: [[ObjectSource]] = []
     private var ownProblems = ProblemList()
-    private(set) var warnings: [Notice] = []
+    private(set) var warnings: [Finding] = []
     /// The entries of the layers' Secrets, by layer and key.
     private(set) var layerSecrets: [String: [String: String]] = [:]
 
@@ -72,7 +72,7 @@ struct LayerRendering {
             rendered[index].manifests = placement.objects[index]
             let images = LayerImages(of: rendered[index], ofPack: Self.images(of: layers[index].pack, among: rendered))
             rendered[index].images = images.names
-            warnings += images.warnings.map { layers[index].warning("ImageList", $0) }
+            warnings += images.warnings.map { layers[index].warning(.imageList, $0) }
             rendered[index].secretKeys = secrets[index].entries.keys.sorted()
             if !secrets[index].entries.isEmpty { layerSecrets[rendered[index].name] = secrets[index].entries }
             Self.maskValues(of: &rendered[index], own: secrets[index], readers: readers[index].map { secrets[$0] })

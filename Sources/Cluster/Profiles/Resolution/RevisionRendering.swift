@@ -12,7 +12,7 @@ struct RevisionRendering {
     private var objects: LayerRendering
     private var ownProblems = ProblemList()
     private var ownRequests: [ResolutionRequest] = []
-    private var warnings: [Notice] = []
+    private var warnings: [Finding] = []
 
     var problems: [ProfileProblem] { macros.problems + objects.problems + ownProblems.listed }
     var requests: [ResolutionRequest] { ownRequests + objects.requests }
@@ -72,7 +72,7 @@ struct RevisionRendering {
             }
             for probe in source.layer.readyToProceed {
                 guard let mismatch = probe.mismatch(withDefinitionsIn: rendered.flatMap(\.manifests)) else { continue }
-                warnings.append(source.warning("ProbeMismatch", "check the probe \(probe.name): \(mismatch)"))
+                warnings.append(source.warning(.probeMismatch, "check the probe \(probe.name): \(mismatch)"))
             }
         }
     }
@@ -91,7 +91,7 @@ struct RevisionRendering {
         if !rendered.flatMap(\.manifests).contains(where: { $0.name == "cilium-config" }) {
             let message =
                 "kube-proxy is turned off, and no layer has Cilium: check that the pod network routes Services"
-            warnings.append(layers[kubernetes].warning("NoServiceProxy", message))
+            warnings.append(layers[kubernetes].warning(.noServiceProxy, message))
         }
         guard let running = input.running, distribution.installsKubeProxy(values: running.kubernetesValues) else {
             return
@@ -99,7 +99,7 @@ struct RevisionRendering {
         let message =
             "turning kube-proxy off does not remove it from an existing cluster. Once the pod network routes Services, "
             + "delete any DaemonSet and ConfigMap kube-system/kube-proxy. Its rules stay on each host until a reboot"
-        warnings.append(layers[kubernetes].warning("KubeProxyRemains", message))
+        warnings.append(layers[kubernetes].warning(.kubeProxyRemains, message))
     }
 
     private mutating func layer(_ index: Int, values: JSONValue) -> RevisionLayer {
@@ -117,8 +117,8 @@ struct RevisionRendering {
             let converted = distribution.normalized(
                 config, version: layer.packVersion ?? "", network: input.cluster.network ?? NetworkSpec())
             layer.values["cluster", "config"] = converted.config
-            warnings += converted.overridden.map { source.warning("OverriddenValue", $0) }
-            warnings += converted.unread.prefix(10).map { source.warning("UnreadValue", $0) }
+            warnings += converted.overridden.map { source.warning(.overriddenValue, $0) }
+            warnings += converted.unread.prefix(10).map { source.warning(.unreadValue, $0) }
         }
         checkStages(of: layer, at: index)
         checkSecrets(of: layer, at: index)
@@ -143,7 +143,7 @@ struct RevisionRendering {
         guard !schema.unchecked.isEmpty else { return }
         let keywords = schema.unchecked.sorted().joined(separator: ", ")
         let message = "these keywords of the pack's schema are not checked: \(keywords)"
-        warnings.append(layers[index].warning("UncheckedSchema", message))
+        warnings.append(layers[index].warning(.uncheckedSchema, message))
     }
 
     /// Rejects stages that hosts cannot run, and warns about their keys without effect.
@@ -154,7 +154,7 @@ struct RevisionRendering {
         }
         guard macros.problems.isEmpty else { return }
         warnings += StagePlan.warnings(in: ["stages": stages]).prefix(10).map {
-            layers[index].warning("StageWarning", $0)
+            layers[index].warning(.stageWarning, $0)
         }
     }
 
@@ -187,7 +187,7 @@ struct RevisionRendering {
             all.formUnion(list.paths)
             warnings += list.mountPoints.map { path in
                 let message = "the OS image needs the directory \(path), or the first host rolls back"
-                return layers[index].warning("MountPointNeeded", message)
+                return layers[index].warning(.mountPointNeeded, message)
             }
         }
         if all.isEmpty, rendered[system].values[path: PersistentPaths.valuePath] == nil { return }

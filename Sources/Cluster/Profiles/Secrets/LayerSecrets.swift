@@ -16,7 +16,7 @@ struct LayerSecrets {
     private(set) var entries: [String: String] = [:]
     private(set) var words = SecretWords()
     private(set) var problems = ProblemList()
-    private(set) var warnings: [Notice] = []
+    private(set) var warnings: [Finding] = []
 
     init(of layer: LayerSource, input: ResolutionInput) {
         self.layer = layer
@@ -116,7 +116,7 @@ struct LayerSecrets {
         let message =
             "\(first)\(more) may contain a sensitive variable, so viewers lose their access to the workloads of the "
             + "cluster; to avoid that, put the value into a Secret, and refer to that Secret"
-        warnings.append(layer.warning("SensitiveValueOutsideSecret", message))
+        warnings.append(layer.warning(.sensitiveValueOutsideSecret, message))
         return checksums
     }
 
@@ -195,7 +195,7 @@ extension LayerSecrets {
             let message =
                 "the chart generates \(place.name) anew in each run, so the cluster keeps its first content, even if "
                 + "values change that it is made of; to avoid that, set what the chart generates in the values"
-            warnings.append(layer.warning("GeneratedValue", message))
+            warnings.append(layer.warning(.generatedValue, message))
         }
         for (place, string, recipe) in generated.composed(of: values) {
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(recipe) }

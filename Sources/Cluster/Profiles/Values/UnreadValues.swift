@@ -41,10 +41,10 @@ struct UnreadValues {
         }
     }
 
-    var warnings: [Notice] {
+    var warnings: [Finding] {
         let paths = unread(in: source.values, at: [])
         let more = paths.count > Self.limit ? ["nothing reads \(paths.count - Self.limit) more values"] : []
-        return (paths.prefix(Self.limit).map(message) + more).map { source.warning("UnreadValue", $0) }
+        return (paths.prefix(Self.limit).map(message) + more).map { source.warning(.unreadValue, $0) }
     }
 
     private func unread(in tree: JSONValue, at parent: [String]) -> [[String]] {

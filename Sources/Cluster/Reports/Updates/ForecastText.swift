@@ -23,7 +23,7 @@ public struct ForecastText: Sendable {
     /// than all for 40s`, or `nil` if there is none.
     public var sentence: String? {
         if let refused = update.forecast?.refusal {
-            return "none: \(refused.message.isEmpty ? refused.reason : refused.message)"
+            return "none: \(refused.message)"
         }
         guard let forecast else { return update.awaitsApproval ? "not rehearsed yet" : nil }
         let time = forecast.total.map { $0.text + ", " } ?? ""

@@ -9,54 +9,54 @@ extension Preflight {
         .createContainerError,
     ]
 
-    static func findings(of cluster: EdgeCluster, _ plan: UpdatePlan) -> [PreflightFinding] {
+    static func findings(of cluster: EdgeCluster, _ plan: UpdatePlan) -> [Finding] {
         let health = cluster.health?.findings ?? []
         func messages(_ reason: HealthStatus.Reason, _ level: HealthStatus.Level? = nil) -> [String] {
             health.filter { $0.reason == reason && (level == nil || $0.level == level) }.map { $0.message }
         }
-        var findings: [PreflightFinding] = []
+        var findings: [Finding] = []
         if cluster.isPaused {
             findings.append(
-                PreflightFinding(
+                Finding(
                     .blocks, .clusterPaused, message: "reconciliation of \(cluster.name) is paused",
                     remedy: "set spec.paused of the EdgeCluster to false"))
         }
         findings += messages(.kubernetesDown).map {
-            PreflightFinding(
+            Finding(
                 .risks, .kubernetesDown, message: $0,
                 remedy: "if this change corrects the cause, approve it as a repair (`corbel approve --repair`): the "
                     + "hub then updates the control-plane hosts one at a time, without a drain")
         }
         findings += messages(.siteUnreachable).map {
-            PreflightFinding(
+            Finding(
                 .risks, .healthUnknown, message: $0,
                 remedy: "restore the link; the update starts as soon as the site receives the approval")
         }
         findings += unhealthyReasons.flatMap { messages($0) }.map {
-            PreflightFinding(
+            Finding(
                 .risks, .clusterUnhealthy, message: $0, remedy: "fix this first, unless the change itself fixes it")
         }
         findings += messages(.resourceThreshold, .red).map {
-            PreflightFinding(.risks, .diskFull, message: $0, remedy: "free some space on the disk")
+            Finding(.risks, .diskFull, message: $0, remedy: "free some space on the disk")
         }
         if let finding = missingEndpoint(of: cluster, plan) { findings.append(finding) }
         return findings + quorum(of: plan, unhealthy: messages(.datastoreMemberUnhealthy) + messages(.quorumLost))
     }
 
     /// - Parameter names: The hosts that have to download the image, unless they have booted it.
-    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> PreflightFinding?
+    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> Finding?
     {
         let wanted = digests(of: target.systemImages)
         let booted = hosts.filter { host in wanted.contains { $0 == host.os.digest } }.map(\.name)
         guard !wanted.isEmpty, !Set(names).isSubset(of: booted) else { return nil }
-        return PreflightFinding(
+        return Finding(
             .blocks, .imageMissing, message: "the hub has no image \(wanted.joined(separator: ", or no "))",
             remedy: "push it with `corbel image push` (docs/how-to/build-a-system.md), or name another image")
     }
 
-    static func missingKubernetesImage(of target: ClusterRevision) -> PreflightFinding {
+    static func missingKubernetesImage(of target: ClusterRevision) -> Finding {
         let wanted = digests(of: target.kubernetesImages)
-        return PreflightFinding(
+        return Finding(
             .blocks, .kubernetesImageMissing,
             message: "the hub has no Kubernetes image \(wanted.joined(separator: ", or no "))",
             remedy: "push it with `corbel image push`, or name another image in options.kubernetes.uri")
@@ -66,9 +66,9 @@ extension Preflight {
         Set(images.compactMap { ImageDigest.of(reference: $0) }).sorted()
     }
 
-    static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> PreflightFinding? {
+    static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> Finding? {
         guard let certificate = cluster.certificates, certificate.expires < end else { return nil }
-        return PreflightFinding(
+        return Finding(
             .risks, .certificateExpires, host: certificate.host,
             message: "the Kubernetes certificate \(certificate.name) on \(certificate.host) expires at "
                 + "\(certificate.expires.rfc3339), perhaps before the update completes",
@@ -76,11 +76,11 @@ extension Preflight {
                 + "spec.certificates.renewAfter of the EdgeCluster to the current time")
     }
 
-    private static func missingEndpoint(of cluster: EdgeCluster, _ plan: UpdatePlan) -> PreflightFinding? {
+    private static func missingEndpoint(of cluster: EdgeCluster, _ plan: UpdatePlan) -> Finding? {
         guard cluster.phase == .pending, cluster.network?.controlPlaneEndpoint?.host == nil,
             plan.hosts.count(where: { $0.role == .controlPlane }) > 2
         else { return nil }
-        return PreflightFinding(
+        return Finding(
             .risks, .endpointMissing,
             message: "kubeconfigs of \(cluster.name) will name a single host, and will not work while it is down",
             remedy: "set spec.network.controlPlaneEndpoint.host to a free address of the site's network; it cannot be "
@@ -88,7 +88,7 @@ extension Preflight {
     }
 
     /// - Parameter unhealthy: The health messages about the datastore.
-    private static func quorum(of plan: UpdatePlan, unhealthy: [String]) -> [PreflightFinding] {
+    private static func quorum(of plan: UpdatePlan, unhealthy: [String]) -> [Finding] {
         let members = plan.hosts.filter { $0.role == .controlPlane }
         let redundancy = Redundancy(voters: members.count)
         guard plan.fromRevision != nil, redundancy != .single, members.contains(where: { $0.impact.interruptsHosts })
@@ -97,13 +97,13 @@ extension Preflight {
         }
         if redundancy == .interdependent {
             return [
-                PreflightFinding(
+                Finding(
                     .blocks, .quorumAtRisk, message: "the datastore has two members, and needs both for its quorum",
                     remedy: "add a third host to the control plane")
             ]
         }
         return unhealthy.map {
-            PreflightFinding(
+            Finding(
                 .blocks, .quorumAtRisk, message: $0,
                 remedy: "make every datastore member healthy; until then, no control-plane host is updated")
         }

@@ -18,71 +18,71 @@ extension Preflight {
         return blocking
     }
 
-    static func notRegistered(_ host: String, _ severity: PreflightFinding.Severity) -> PreflightFinding {
-        PreflightFinding(
+    static func notRegistered(_ host: String, _ severity: Finding.Severity) -> Finding {
+        Finding(
             severity, .hostNotRegistered, host: host, message: "\(host) is not registered",
             remedy: "register it, or remove it from the pool")
     }
 
     /// Returns why a cluster cannot claim a host.
-    static func blocker(of host: EdgeHost, joining cluster: EdgeCluster) -> PreflightFinding? {
+    static func blocker(of host: EdgeHost, joining cluster: EdgeCluster) -> Finding? {
         if let other = host.consumerCluster, other != cluster.name {
-            return PreflightFinding(
+            return Finding(
                 .blocks, .hostInUse, host: host.name, message: "\(host.name) belongs to the EdgeCluster \(other)",
                 remedy: "name another host in the pool, or remove \(host.name) from \(other)")
         }
         if host.isRevoked {
-            return PreflightFinding(
+            return Finding(
                 .blocks, .hostNotApproved, host: host.name, message: "\(host.name) is revoked",
                 remedy: "name another host in the pool, or clear spec.revoked of \(host.name)")
         }
         guard !host.isApproved else { return nil }
-        return PreflightFinding(
+        return Finding(
             .blocks, .hostNotApproved, host: host.name, message: "\(host.name) is not approved",
             remedy: "compare its code, then run `corbel host approve \(host.name) -n \(host.namespace)`")
     }
 
     /// The host could not be reached from its own cluster, whose routes would take that address for a pod's or a
     /// service's.
-    static func addressConflict(of host: EdgeHost, joining cluster: EdgeCluster) -> PreflightFinding? {
+    static func addressConflict(of host: EdgeHost, joining cluster: EdgeCluster) -> Finding? {
         guard let address = host.address, let range = (cluster.network ?? NetworkSpec()).range(containing: address)
         else { return nil }
-        return PreflightFinding(
+        return Finding(
             .blocks, .addressConflict, host: host.name,
             message: "the address of \(host.name), \(address), is within spec.network.\(range)",
             remedy: "choose a range outside the site's network before the cluster is provisioned, or give the host "
                 + "another address")
     }
 
-    static func unreachable(_ host: EdgeHost, isBlocking: Bool) -> PreflightFinding? {
+    static func unreachable(_ host: EdgeHost, isBlocking: Bool) -> Finding? {
         guard let reachable = host.condition(.reachable), reachable.status != .isTrue else { return nil }
         let since = reachable.lastTransitionTime.map { " since \($0.rfc3339)" } ?? ""
         let effect = isBlocking ? "no other host of its pool can be updated" : "the update will wait for it"
-        return PreflightFinding(
+        return Finding(
             isBlocking ? .blocks : .risks, .hostUnreachable, host: host.name,
             message: "\(host.name) has been unreachable\(since): \(effect)", remedy: "bring it back, or replace it")
     }
 
-    static func maintenance(of host: EdgeHost) -> PreflightFinding? {
+    static func maintenance(of host: EdgeHost) -> Finding? {
         guard host.isInMaintenance else { return nil }
-        return PreflightFinding(
+        return Finding(
             .blocks, .hostInMaintenance, host: host.name, message: "\(host.name) is in maintenance",
             remedy: "once it is back, run `corbel host maintain \(host.name) --end -n \(host.namespace)`")
     }
 
-    static func expiringCertificate(of host: EdgeHost, now: Timestamp) -> PreflightFinding? {
+    static func expiringCertificate(of host: EdgeHost, now: Timestamp) -> Finding? {
         guard let end = host.certificateExpiry, end < now + minimumCertificateLifetime else { return nil }
-        return PreflightFinding(
+        return Finding(
             .risks, .certificateExpires, host: host.name,
             message: "the certificate of \(host.name) \(end < now ? "expired" : "expires") at \(end.rfc3339)",
             remedy: "check that the host can reach the hub")
     }
 
-    static func diskTooSmall(on host: EdgeHost, for imageBytes: Int64?) -> PreflightFinding? {
+    static func diskTooSmall(on host: EdgeHost, for imageBytes: Int64?) -> Finding? {
         guard let imageBytes else { return nil }
-        func finding(_ capacity: Int64?, of place: String, remedy: String) -> PreflightFinding? {
+        func finding(_ capacity: Int64?, of place: String, remedy: String) -> Finding? {
             guard let capacity, capacity < imageBytes else { return nil }
-            return PreflightFinding(
+            return Finding(
                 .blocks, .diskTooSmall, host: host.name,
                 message: "the image needs \(ByteCount.text(imageBytes)), and \(place) on \(host.name) has room for "
                     + ByteCount.text(capacity), remedy: remedy)
@@ -93,7 +93,7 @@ extension Preflight {
     }
 
     /// Lists the changed files in the host's `/etc` that the target's OS image replaces, and that it does not keep.
-    static func discardedFiles(on host: EdgeHost, by target: ClusterRevision) -> PreflightFinding? {
+    static func discardedFiles(on host: EdgeHost, by target: ClusterRevision) -> Finding? {
         if let booted = host.os.digest, target.systemImages.contains(where: { $0.hasSuffix("@" + booted) }) {
             return nil
         }
@@ -104,7 +104,7 @@ extension Preflight {
             listed.append("up to \(count - reported.count) files that the host has not listed")
         }
         guard !listed.isEmpty else { return nil }
-        return PreflightFinding(
+        return Finding(
             .warns, .filesDiscarded, host: host.name,
             message: "the new OS image discards what was changed on \(host.name) in \(listed.joined(separator: ", "))",
             remedy: "to keep a file or a directory, add its path to pack.persistentPaths of any layer in this change")
@@ -123,16 +123,16 @@ extension Preflight {
             fromKubernetes = Self.hosts(revisions.filter { $0.kubernetesVersion == target.kubernetesVersion }, updates)
         }
 
-        func finding(for host: PlanRecord.Host) -> PreflightFinding? {
+        func finding(for host: PlanRecord.Host) -> Finding? {
             let name = host.name
             switch host.impact {
             case .repave where fromImage.contains(name):
-                return PreflightFinding(
+                return Finding(
                     .blocks, .rolledBackBefore, host: name,
                     message: "\(name) rolled back from the operating system \(target.osVersion) before, and refuses it",
                     remedy: "use another image, or allow another attempt when the rollout halts there")
             case .rollingUpgrade where fromKubernetes.contains(name):
-                return PreflightFinding(
+                return Finding(
                     .risks, .rolledBackBefore, host: name,
                     message: "\(name) rolled back from Kubernetes \(target.kubernetesVersion) before",
                     remedy: "make sure that the cause is gone: `corbel host logs \(name) -n \(target.namespace)`")

@@ -2,9 +2,9 @@ import CorbelAPI
 
 extension Preflight {
     /// Returns why a host cannot run a revision. A host that has not reported its platform yet passes.
-    static func platformMismatch(of host: EdgeHost, with target: ClusterRevision) -> PreflightFinding? {
-        func finding(_ problem: String, remedy: String) -> PreflightFinding {
-            PreflightFinding(
+    static func platformMismatch(of host: EdgeHost, with target: ClusterRevision) -> Finding? {
+        func finding(_ problem: String, remedy: String) -> Finding {
+            Finding(
                 .blocks, .platformMismatch, host: host.name, message: "\(host.name) \(problem)", remedy: remedy)
         }
         guard let architecture = host.inventory.architecture else { return nil }

@@ -8,23 +8,23 @@ extension Preflight {
     /// Checks all layers on the hosts that join, and the layers that change on the others.
     static func unmetRequirements(
         of target: ClusterRevision, _ plan: UpdatePlan, on hosts: [EdgeHost], joining: Set<String>
-    ) -> [PreflightFinding] {
+    ) -> [Finding] {
         let (members, layers) = (Set(plan.hosts.map { $0.name }), target.layers)
         let changed = Set(plan.diff.changedLayers.map { $0.name })
-        return hosts.filter { members.contains($0.name) }.flatMap { host -> [PreflightFinding] in
+        return hosts.filter { members.contains($0.name) }.flatMap { host -> [Finding] in
             let checked = layers.filter { joining.contains(host.name) || changed.contains($0.name) }
             let cgroups = checked.contains { $0.type == .k8s } ? oldCgroups(of: host, for: target) : nil
             return [lackOfMemory(on: host, for: checked), cgroups].compactMap(\.self)
         }
     }
 
-    private static func lackOfMemory(on host: EdgeHost, for layers: [RevisionLayer]) -> PreflightFinding? {
+    private static func lackOfMemory(on host: EdgeHost, for layers: [RevisionLayer]) -> Finding? {
         let needs = layers.map { (layer: $0.name, bytes: HostRequirements(values: $0.values).memoryBytes ?? 0) }
         // A host reports less than is installed, because the firmware and the kernel keep some.
         guard let most = needs.max(by: { $0.bytes < $1.bytes }), let memory = host.inventory.memoryBytes,
             (0..<most.bytes / 10 * 9).contains(memory)
         else { return nil }
-        return PreflightFinding(
+        return Finding(
             .risks, .hostRequirementUnmet, host: host.name,
             message: "\(host.name) has \(memory >> 20) MiB of memory, but the layer \(most.layer) needs "
                 + "\(most.bytes >> 20) MiB",
@@ -32,11 +32,11 @@ extension Preflight {
     }
 
     /// Only warns, since a new OS image or kubelet's configuration may resolve it.
-    private static func oldCgroups(of host: EdgeHost, for target: ClusterRevision) -> PreflightFinding? {
+    private static func oldCgroups(of host: EdgeHost, for target: ClusterRevision) -> Finding? {
         guard host.inventory.cgroupVersion == 1, let version = SemanticVersion(target.kubernetesVersion),
             version.minor >= firstMinorWithoutCgroupV1
         else { return nil }
-        return PreflightFinding(
+        return Finding(
             .warns, .hostRequirementUnmet, host: host.name,
             message: "\(host.name) uses cgroup v1, which Kubernetes \(version.series) refuses by default",
             remedy: "first boot the host with the kernel argument systemd.unified_cgroup_hierarchy=1")

@@ -1,13 +1,13 @@
 public import CorbelAPI
 
 /// The problems that would block or endanger the update or the creation of a cluster, as far as the hub knows them.
-/// `PreflightFinding.Reason` lists the checks.
+/// `Finding.Reason` lists the checks.
 public struct Preflight: Sendable, Hashable {
     /// A certificate that expires within this time is reported. Renewal is due long before.
     static let minimumCertificateLifetime = Duration.seconds(86_400)
 
     /// Blocking findings first, then by host in rollout order.
-    public let findings: [PreflightFinding]
+    public let findings: [Finding]
     /// The maintenance window that the change waits for. It is not a finding, because it needs no remedy.
     public let window: AwaitedWindow?
     /// The check of the revision's objects and images, whose findings are among ``findings``.
@@ -58,14 +58,14 @@ public struct Preflight: Sendable, Hashable {
         let blocking = Self.blockingHosts(plan, cluster, hosts)
         let rollbacks = Rollbacks(from: target, updates: updates, revisions: revisions)
         let provisioned = Set(cluster.provisionedHosts)
-        let byHost = affected.flatMap { planned -> [PreflightFinding] in
+        let byHost = affected.flatMap { planned -> [Finding] in
             let joins = joining.contains(planned.name)
             let rollback = rollbacks.finding(for: planned)
             guard let host = hosts.first(where: { $0.name == planned.name }) else {
                 if provisioned.contains(planned.name) { return [] }
                 return [Self.notRegistered(planned.name, joins ? .blocks : .risks), rollback].compactMap(\.self)
             }
-            let findings: [PreflightFinding?] = [
+            let findings: [Finding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
                 joins ? Self.addressConflict(of: host, joining: cluster) : nil,
                 Self.platformMismatch(of: host, with: target),
@@ -91,8 +91,8 @@ public struct Preflight: Sendable, Hashable {
         findings = Self.sorted(all + ofContent)
     }
 
-    private static func sorted(_ findings: [PreflightFinding]) -> [PreflightFinding] {
-        PreflightFinding.Severity.allCases.flatMap { severity in findings.filter { $0.severity == severity } }
+    private static func sorted(_ findings: [Finding]) -> [Finding] {
+        Finding.Severity.allCases.flatMap { severity in findings.filter { $0.severity == severity } }
     }
 
     /// Checks an existing update. Returns `nil` if `revisions` does not contain its revisions.
@@ -134,19 +134,19 @@ public struct Preflight: Sendable, Hashable {
     /// The findings as human-readable lines; empty if there are none.
     public var text: String {
         guard !findings.isEmpty else { return "" }
-        let drains: [PreflightFinding.Reason?] = [
+        let drains: [Finding.Reason?] = [
             .podDoesNotFit, .drainBlocked, .podNotReplaced, .workloadsUnknown, .virtualMachineNotMigrated,
         ]
         let change = findings.contains { drains.contains($0.reason) } ? "leave" : "join"
         let title = awaitsApproval ? "Before you approve:" : "Before its hosts can \(change):"
-        let lines = findings.flatMap { ["    \($0.line)", "        \($0.remedy)"] }
+        let lines = findings.flatMap { ["    \($0.summary)", "        \($0.remedy)"] }
         return ([title] + lines).joined(separator: "\n") + "\n"
     }
 }
 
-extension PreflightFinding {
+extension Finding {
     /// One line, such as `blocks: reconciliation of berlin is paused`.
-    public var line: String {
+    public var summary: String {
         switch self.severity {
         case .blocks: "blocks: \(self.message)"
         case .risks: "risk: \(self.message)"

@@ -10,7 +10,7 @@ public struct UpdatePlan: Sendable, Hashable {
     public var diff: RevisionDiff
     /// All hosts, in rollout order.
     public var hosts: [PlanRecord.Host]
-    public var warnings: [Notice]
+    public var warnings: [Finding]
     /// One sentence for each step that cannot be undone.
     public var irreversible: [String]
     /// The downtime that needs an approval; `nil` unless the only control-plane host is disrupted.
@@ -21,7 +21,7 @@ public struct UpdatePlan: Sendable, Hashable {
     ///   - pools: The names of the cluster's pools, in order.
     public init(
         from old: ClusterRevision?, to new: ClusterRevision, hosts: [PlannedHost], pools: [String],
-        warnings: [Notice] = []
+        warnings: [Finding] = []
     ) {
         self.init(from: UpdateOrigins(old), to: new, hosts: hosts, pools: pools, warnings: warnings)
     }
@@ -31,7 +31,7 @@ public struct UpdatePlan: Sendable, Hashable {
     ///   - pools: The names of the cluster's pools, in order.
     public init(
         from origins: UpdateOrigins, to new: ClusterRevision, hosts: [PlannedHost], pools: [String],
-        warnings: [Notice] = []
+        warnings: [Finding] = []
     ) {
         clusterName = new.clusterName
         fromRevision = origins.start?.name

@@ -35,7 +35,7 @@ extension ResolvedRevision {
             "the cluster's profiles or settings still have a change that was reverted; correct them, or remove "
             + "spec.revert to try that change again"
         return .resolved(
-            ResolvedRevision(spec: target.content, warnings: [Notice(reason: "Reverted", message: message)]))
+            ResolvedRevision(spec: target.content, warnings: [Finding(.warns, .reverted, message: message)]))
     }
 
     private static func refusal(of revert: Revert, _ message: String) -> Resolution {
@@ -60,10 +60,10 @@ extension ResolvedRevision {
     }
 }
 
-extension Notice {
+extension Finding {
     /// The warning of the first plan after a revert through `spec.revert`.
-    public static let revertEnded = Notice(
-        reason: "RevertEnded",
+    public static let revertEnded = Finding(
+        .warns, .revertEnded,
         message: "this change ends spec.revert, so it includes what was reverted and has not been corrected")
 }
 

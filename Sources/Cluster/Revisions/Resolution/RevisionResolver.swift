@@ -72,11 +72,11 @@ public enum Resolution: Sendable, Hashable {
 public struct ResolvedRevision: Sendable, Hashable {
     /// The spec of a ``ClusterRevision`` without epoch, sequence, digest and signature.
     public var spec: JSONValue
-    public var warnings: [Notice]
+    public var warnings: [Finding]
     /// The entries that the Secret of each layer needs, by layer and key. An entry never changes once it is stored.
     public var layerSecrets: [String: [String: String]] = [:]
 
-    public init(spec: JSONValue, warnings: [Notice] = []) {
+    public init(spec: JSONValue, warnings: [Finding] = []) {
         self.spec = spec
         self.warnings = warnings
     }

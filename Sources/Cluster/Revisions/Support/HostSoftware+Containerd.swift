@@ -25,16 +25,16 @@ extension HostSoftware {
         return found.compactMap { text, source in SemanticVersion(text ?? "").map { ($0, source) } }
     }
 
-    var containerdFindings: [PreflightFinding] {
+    var containerdFindings: [Finding] {
         if predatesInventories {
             let message =
                 "\(osTitle) is from an earlier release of Corbel: hosts use its containerd, whose version is not "
                 + "checked against Kubernetes \(revision.kubernetesVersion)"
-            return [PreflightFinding(.warns, .containerdVersion, message: message, remedy: "build the OS image again")]
+            return [Finding(.warns, .containerdVersion, message: message, remedy: "build the OS image again")]
         }
         if os?.programs?.contains("containerd") == false {
             return [
-                PreflightFinding(
+                Finding(
                     .blocks, .containerdVersion, message: "\(osTitle) has no containerd, so its hosts run no pods",
                     remedy: "add the package containerd: a Kubernetes image brings neither its unit nor ctr")
             ]
@@ -42,14 +42,14 @@ extension HostSoftware {
         return containerds.compactMap { finding(about: $0.version, from: $0.source) }
     }
 
-    func containerdFindings(after running: HostSoftware) -> [PreflightFinding] {
+    func containerdFindings(after running: HostSoftware) -> [Finding] {
         guard let from = running.containerds.map({ $0.version }).min(),
             let to = containerds.map({ $0.version }).min(), from.series != to.series, !to.isOneMinor(after: from),
             !Self.containerdShortcuts.contains([from.series, to.series])
         else { return [] }
         let effect = to < from ? "restarts all containers of each host" : "skips a minor version"
         return [
-            PreflightFinding(
+            Finding(
                 .warns, .containerdVersion,
                 message: "containerd \(from) to \(to) \(effect), and is not a step that its project supports",
                 remedy: "go up one minor version at a time, or try the change at one site first")
@@ -58,7 +58,7 @@ extension HostSoftware {
 
     /// A series that is newer than all recommended ones passes, since the table is not kept up for older Kubernetes.
     /// A Kubernetes without a recommendation needs at least what its predecessor needs.
-    private func finding(about version: SemanticVersion, from source: String) -> PreflightFinding? {
+    private func finding(about version: SemanticVersion, from source: String) -> Finding? {
         guard let minor = kubernetesVersion?.minor,
             let release = KubernetesRelease.all.last(where: { $0.minor <= minor && !$0.containerd.isEmpty })
         else { return nil }
@@ -69,7 +69,7 @@ extension HostSoftware {
         let fails = version.major < 2 && minor >= Self.firstMinorWithoutContainerd1
         let verdict = fails ? "does not work with" : "is not recommended for"
         let recommended = release.containerd.map { "\($0)+" }.joined(separator: ", ")
-        return PreflightFinding(
+        return Finding(
             fails ? .blocks : .warns, .containerdVersion,
             message: "containerd \(version) of \(source) \(verdict) Kubernetes 1.\(minor)",
             remedy: "build the Kubernetes image with one of containerd \(recommended)")

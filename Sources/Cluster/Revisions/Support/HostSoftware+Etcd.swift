@@ -19,9 +19,9 @@ extension HostSoftware {
         return SemanticVersion(firstIn: tag.isEmpty ? kubernetes?.etcd ?? "" : tag)
     }
 
-    var etcdFindings: [PreflightFinding] {
+    var etcdFindings: [Finding] {
         guard let etcd else { return [] }
-        var findings: [PreflightFinding] = []
+        var findings: [Finding] = []
         if let version = kubernetesVersion, version.minor >= Self.firstMinorWithoutEtcd35,
             (etcd.major, etcd.minor) < (3, 6)
         {
@@ -37,7 +37,7 @@ extension HostSoftware {
         return findings
     }
 
-    func etcdFindings(after running: HostSoftware) -> [PreflightFinding] {
+    func etcdFindings(after running: HostSoftware) -> [Finding] {
         if let from = running.etcd, let to = etcd { return etcdFindings(from: from, to: to) }
         let mayChange = running.kubernetesVersion?.series != kubernetesVersion?.series || running.etcd != etcd
         guard mayChange, kubernetes != nil, case .etcd? = distribution?.datastore else { return [] }
@@ -47,7 +47,7 @@ extension HostSoftware {
             remedy: "check that etcd goes up at most one minor version, and that its members run at least \(rules)")
     }
 
-    private func etcdFindings(from: SemanticVersion, to: SemanticVersion) -> [PreflightFinding] {
+    private func etcdFindings(from: SemanticVersion, to: SemanticVersion) -> [Finding] {
         if from.series == to.series {
             guard to < from else { return [] }
             return Self.etcdFinding(
@@ -71,8 +71,8 @@ extension HostSoftware {
     }
 
     private static func etcdFinding(
-        _ severity: PreflightFinding.Severity, _ message: String, remedy: String
-    ) -> [PreflightFinding] {
-        [PreflightFinding(severity, .etcdVersion, message: message, remedy: remedy)]
+        _ severity: Finding.Severity, _ message: String, remedy: String
+    ) -> [Finding] {
+        [Finding(severity, .etcdVersion, message: message, remedy: remedy)]
     }
 }

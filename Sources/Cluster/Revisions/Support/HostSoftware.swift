@@ -30,14 +30,14 @@ public struct HostSoftware: Sendable {
     /// up unrelated changes.
     ///
     /// - Parameter running: The software that the cluster runs; `nil` for a new cluster.
-    public func findings(after running: HostSoftware?) -> [PreflightFinding] {
+    public func findings(after running: HostSoftware?) -> [Finding] {
         guard let running else { return ownFindings }
         let known = Set(running.ownFindings)
         return ownFindings.filter { !known.contains($0) } + containerdFindings(after: running)
             + etcdFindings(after: running)
     }
 
-    private var ownFindings: [PreflightFinding] {
+    private var ownFindings: [Finding] {
         revision.layers.flatMap(requirementFindings) + containerdFindings + etcdFindings
     }
 
@@ -46,15 +46,15 @@ public struct HostSoftware: Sendable {
     /// The OS image in a message.
     var osTitle: String { "the OS image \(osImage.prefix { $0 != "@" })" }
 
-    private func requirementFindings(of layer: RevisionLayer) -> [PreflightFinding] {
+    private func requirementFindings(of layer: RevisionLayer) -> [Finding] {
         guard let os else { return [] }
         let needs = needs(of: HostRequirements(values: layer.values), in: os)
         let missing = needs.filter { $0.isMet == false }.map { $0.name }.joined(separator: ", ")
         let unknown = needs.filter { $0.isMet == nil }.map { $0.name }.joined(separator: ", ")
-        var findings: [PreflightFinding] = []
+        var findings: [Finding] = []
         if !missing.isEmpty {
             findings.append(
-                PreflightFinding(
+                Finding(
                     .blocks, .hostRequirementUnmet,
                     message: "\(osTitle) lacks what the layer \(layer.name) needs: \(missing)",
                     remedy: "add the packages to the OS image (docs/how-to/build-a-system.md)"))
@@ -62,7 +62,7 @@ public struct HostSoftware: Sendable {
         if !unknown.isEmpty {
             let cause = revision.isAgentMode ? "hosts in agent mode do not report" : "\(osTitle) does not record"
             findings.append(
-                PreflightFinding(
+                Finding(
                     .warns, .hostRequirementUnmet,
                     message: "the layer \(layer.name) needs what \(cause): \(unknown)",
                     remedy: "check that every host has these"))

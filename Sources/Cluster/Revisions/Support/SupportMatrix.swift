@@ -63,7 +63,7 @@ public enum SupportMatrix {
     ///   - hosts: Registered hosts. If the cluster names none of them, the revision's architectures count.
     public static func warnings(
         for revision: ClusterRevision, in cluster: EdgeCluster, osRelease: String?, hosts: [EdgeHost]
-    ) -> [Notice] {
+    ) -> [Finding] {
         // A spare takes over without another plan.
         let names = Set(cluster.pools.flatMap { pool -> [String] in pool.hosts + pool.spares })
         let system = revision.isAgentMode ? nil : osRelease
@@ -82,13 +82,13 @@ public enum SupportMatrix {
             message(about: stack.description, rows.first(where: stack.matches)?.level ?? .unlisted)
         }
         if cluster.isFIPS, let text = message(about: "FIPS mode", .preview) { messages.append(text) }
-        return Set(messages).sorted().prefix(10).map { Notice(reason: "NotTested", message: $0) }
+        return Set(messages).sorted().prefix(10).map { Finding(.warns, .notTested, message: $0) }
     }
 
     /// Returns the warning for a provider that is not tested. The case of its name does not matter.
-    public static func warning(forProvider name: String) -> Notice? {
+    public static func warning(forProvider name: String) -> Finding? {
         let level = providers.first { $0.name.lowercased() == name.lowercased() }?.level ?? .unlisted
-        return message(about: "the provider \(name)", level).map { Notice(reason: "NotTested", message: $0) }
+        return message(about: "the provider \(name)", level).map { Finding(.warns, .notTested, message: $0) }
     }
 
     private static func message(about subject: String, _ level: Level) -> String? {

@@ -13,7 +13,7 @@ struct DrainCheck {
     private let unmigratable: Set<String>
     /// The objects that have a finding. Each gets only one.
     private var reported: Set<ObjectKey> = []
-    private(set) var findings: [PreflightFinding] = []
+    private(set) var findings: [Finding] = []
 
     init(of site: SiteWorkloads) {
         (nodes, pods, budgets) = (site.nodes, site.pods, site.budgets)
@@ -143,14 +143,14 @@ struct DrainCheck {
     }
 
     private mutating func report(
-        _ severity: PreflightFinding.Severity, _ reason: PreflightFinding.Reason, about key: ObjectKey, on host: String,
+        _ severity: Finding.Severity, _ reason: Finding.Reason, about key: ObjectKey, on host: String,
         _ message: String, remedy: String
     ) {
         // Lesser findings must not crowd out a blocker.
         guard findings.count(where: { $0.severity == severity }) < Self.findingLimit, reported.insert(key).inserted
         else { return }
         findings.append(
-            PreflightFinding(severity, reason, host: host, message: DryRunVerdict.excerpt(of: message), remedy: remedy))
+            Finding(severity, reason, host: host, message: DryRunVerdict.excerpt(of: message), remedy: remedy))
     }
 }
 
@@ -185,11 +185,11 @@ extension SiteWorkloads {
     }
 
     /// Returns what would go wrong in the drains of the hosts that leave, and then in those of an update.
-    func drainFindings(for plan: UpdatePlan, leaving: [String], successors: [String: String]) -> [PreflightFinding] {
+    func drainFindings(for plan: UpdatePlan, leaving: [String], successors: [String: String]) -> [Finding] {
         guard !leaving.isEmpty || !plan.drainedHosts.isEmpty else { return [] }
         if let omission = self.omission {
             return [
-                PreflightFinding(
+                Finding(
                     .warns, .workloadsUnknown, message: "the workloads of the site are not known: \(omission)",
                     remedy: "check at the site that its budgets allow a drain, and that the other hosts have room")
             ]

@@ -24,9 +24,9 @@ public struct SiteWorkloads: NestedObject {
     ///   - successors: For each of them that is replaced, the host that joins in its place.
     public func findings(
         for plan: UpdatePlan, leaving: [String] = [], successors: [String: String] = [:]
-    ) -> [PreflightFinding] {
+    ) -> [Finding] {
         let machines = self.unmigratableMachines.prefix(UnmigratableMachine.limit)
-        let ofMachines: [PreflightFinding] = machines.compactMap { $0.finding(for: plan, leaving: leaving) }
+        let ofMachines: [Finding] = machines.compactMap { $0.finding(for: plan, leaving: leaving) }
         return drainFindings(for: plan, leaving: leaving, successors: successors) + ofMachines
     }
 }

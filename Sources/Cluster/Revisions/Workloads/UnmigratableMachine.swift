@@ -39,19 +39,19 @@ public struct UnmigratableMachine: NestedObject {
     }
 
     /// Returns what a change does to the machine; `nil` if it does not drain the machine's host.
-    func finding(for plan: UpdatePlan, leaving: [String]) -> PreflightFinding? {
+    func finding(for plan: UpdatePlan, leaving: [String]) -> Finding? {
         // A single host is not drained, and its plan announces downtime.
         let drained = leaving + (plan.hosts.count > 1 ? plan.drainedHosts : [])
         guard drained.contains(self.host) else { return nil }
         let cause = DryRunVerdict.excerpt(of: self.cause ?? "its evictionStrategy is None")
         let message = "the virtual machine \(DryRunVerdict.excerpt(of: self.name)) cannot migrate, and"
         guard self.evictionStrategy != "LiveMigrate" else {
-            return PreflightFinding(
+            return Finding(
                 .blocks, .virtualMachineNotMigrated, host: self.host,
                 message: "\(message) blocks the drain of \(self.host): \(cause)",
                 remedy: "stop it for the drain, or restart it with evictionStrategy: LiveMigrateIfPossible")
         }
-        return PreflightFinding(
+        return Finding(
             .risks, .virtualMachineNotMigrated, host: self.host,
             message: "\(message) is shut down when \(self.host) is drained: \(cause)",
             remedy: self.cause == nil

@@ -9,7 +9,7 @@ import WebUI
 struct PlanView {
     let plan: PlanRecord
     /// The problems that would block or endanger the plan.
-    var findings: [PreflightFinding] = []
+    var findings: [Finding] = []
     /// The maintenance window that the change waits for, in words.
     var window: String?
     var contentCheck: ContentCheck?
@@ -55,7 +55,7 @@ struct PlanView {
         return plan.settings.isEmpty ? HTML() : HTML.card("Settings") { HTML(blocks.map(Self.diff(of:))) }
     }
 
-    static func notice(of finding: PreflightFinding) -> HTML {
+    static func notice(of finding: Finding) -> HTML {
         let (tone, title): (Tone, String) =
             switch finding.severity {
             case .blocks: (.danger, "Blocker")

@@ -96,7 +96,7 @@ struct HubResolver: PlanningService {
         try await checker.check(revision, of: cluster)
     }
 
-    func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding] {
+    func checkProvider(_ request: PlanRequest) async throws -> [Finding] {
         await providers.findings(of: request.cluster, credentials: request.list(Secret.self).first)
     }
 

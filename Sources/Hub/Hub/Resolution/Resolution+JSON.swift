@@ -63,7 +63,7 @@ extension Resolution {
 
     init(json: JSONValue) {
         if let spec = json["spec"] {
-            var resolved = ResolvedRevision(spec: spec, warnings: json.list("warnings").map { Notice(json: $0) })
+            var resolved = ResolvedRevision(spec: spec, warnings: json.list("warnings").map { Finding(json: $0) })
             for (layer, entries) in json["secrets"]?.objectValue ?? [:] {
                 resolved.layerSecrets[layer] = entries.stringMap
             }

@@ -47,7 +47,7 @@ struct Rehearse: TerminalCommand {
             var rehearser = ParallelRehearser()
             return ["forecast": try await rehearser.forecast(of: change).json]
         } catch let error as RehearsalError {
-            return ["refused": ForecastFailure("DoesNotComeUp", "\(error)").notice.json]
+            return ["refused": ForecastFailure(.doesNotComeUp, "\(error)").finding.json]
         }
     }
 }

@@ -30,7 +30,7 @@ struct ApprovalPreview: Sendable {
 
     private var findings: [String] {
         (preflight?.findings ?? ForecastRecord(of: update)?.findings ?? []).flatMap {
-            ["  \($0.line)", "    \($0.remedy)"]
+            ["  \($0.summary)", "    \($0.remedy)"]
         }
     }
 

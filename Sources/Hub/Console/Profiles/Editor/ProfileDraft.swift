@@ -21,7 +21,7 @@ struct ProfileDraft: Sendable {
     var base: JSONValue?
     var pane = Pane.general
     /// The results of the last check, without those about parts that have changed since.
-    var findings: [ProfileFinding] = []
+    var findings: [Finding] = []
 
     var isNew: Bool { base == nil }
 
@@ -78,7 +78,7 @@ extension ProfileDraft {
             let pane = Pane(json["pane"]?.stringValue ?? "")
         else { throw StatusError(.badRequest, "the form has no valid draft: open the editor again") }
         let profile = ClusterProfile(json: object).editableCopy
-        let findings = (json["findings"]?.arrayValue ?? []).prefix(ProfileFinding.limit).map(ProfileFinding.init(json:))
+        let findings = (json["findings"]?.arrayValue ?? []).prefix(Finding.limit).map(Finding.init(json:))
         self.init(profile: profile, base: json["base"], pane: pane, findings: findings)
     }
 

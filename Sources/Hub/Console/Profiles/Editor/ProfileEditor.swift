@@ -122,12 +122,12 @@ struct ProfileEditor {
     private mutating func show(_ error: any Error) {
         let profile = draft.profile
         if let error = error as? FormError {
-            draft.findings = error.problems.map { ProfileFinding(field: $0.field, message: $0.message) }
+            draft.findings = error.problems.map { Finding(field: $0.field, message: $0.message) }
         } else if let error = error as? StatusError, error.reason == .invalid, !error.causes.isEmpty {
-            draft.findings = error.causes.prefix(ProfileFinding.limit).map { ProfileFinding($0, in: profile) }
+            draft.findings = error.causes.prefix(Finding.limit).map { Finding($0, in: profile) }
         } else {
             let message = (error as? StatusError)?.message ?? (error as? UserFacingError)?.message ?? "\(error)"
-            draft.findings = [ProfileFinding(message: message)]
+            draft.findings = [Finding(message: message)]
         }
         openFirstError()
     }

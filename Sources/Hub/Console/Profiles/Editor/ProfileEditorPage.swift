@@ -53,7 +53,7 @@ struct ProfileEditorPage: Page {
         return HTML("div", .class("form-result stack"), Attribute("tabindex", "-1"), Attribute("autofocus")) { all }
     }
 
-    private func item(_ finding: ProfileFinding) -> HTML {
+    private func item(_ finding: Finding) -> HTML {
         let pane = ProfileDraft.Pane(showing: finding.field)
         let place = name(of: pane) + (finding.line.map { ", line \($0)" } ?? "")
         return HTML("li") {

@@ -17,32 +17,32 @@ struct ProfileReview: Sendable {
     let previews: [ProfilePreview]?
 
     /// Duplicate keys, the problems of the plans, and then their warnings about the layers of this profile; each once.
-    var findings: [ProfileFinding] {
+    var findings: [Finding] {
         var (seen, findings) = (Set<String>(), duplicateKeys)
         for preview in previews ?? [] {
             guard case .invalid(let problems, let refuses) = preview.effect else { continue }
-            for problem in problems where seen.insert(problem).inserted && findings.count < ProfileFinding.limit {
-                var finding = ProfileFinding(planned: problem, isError: refuses, in: result)
+            for problem in problems where seen.insert(problem).inserted && findings.count < Finding.limit {
+                var finding = Finding(planned: problem, isError: refuses, in: result)
                 finding.message += " (cluster \(preview.cluster))"
                 findings.append(finding)
             }
         }
         for warning in (previews ?? []).flatMap(\.warnings).map(\.message)
-        where seen.insert(warning).inserted && findings.count < ProfileFinding.limit {
-            let finding = ProfileFinding(planned: warning, isError: false, in: result)
+        where seen.insert(warning).inserted && findings.count < Finding.limit {
+            let finding = Finding(planned: warning, isError: false, in: result)
             if !finding.field.isEmpty { findings.append(finding) }
         }
         return findings
     }
 
     /// The first duplicate key in each layer's values. The hub accepts these, as Helm does, since packs have them.
-    private var duplicateKeys: [ProfileFinding] {
+    private var duplicateKeys: [Finding] {
         result.layers.enumerated().compactMap { index, layer in
             // The expression stops at the next brace, so that it reads no part of the text twice.
             let masked = layer.values.replacing(/\{\{[^{}\n]*+\}\}/.matchingSemantics(.unicodeScalar), with: "macro")
             let documents = try? YAMLDocument.stream(parsing: masked)
             return documents?.first?.duplicateKey.map {
-                ProfileFinding(
+                Finding(
                     field: "spec.layers[\(index)].values", line: $0.line,
                     message: "\($0.message): only the last one counts", isError: false)
             }

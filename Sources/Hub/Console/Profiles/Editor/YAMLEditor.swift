@@ -6,7 +6,7 @@ struct YAMLEditor {
     let name: String
     let label: String
     let text: String
-    let findings: [ProfileFinding]
+    let findings: [Finding]
 
     var html: HTML {
         let id = "field-\(name)"
@@ -26,7 +26,7 @@ struct YAMLEditor {
         }
     }
 
-    private func note(_ finding: ProfileFinding) -> HTML {
+    private func note(_ finding: Finding) -> HTML {
         let kind = finding.isError ? "Error" : "Warning"
         var place = HTML("strong") { kind }
         if let line = finding.line {

@@ -4,7 +4,7 @@ public struct ContentCheck: NestedObject {
         public let dryRunObjects = Field<Int>(
             "dryRunObjects", "The number of objects that the site's API server has checked in a dry run.")
         public let offlineObjects = Field<Int>("offlineObjects", "The number of objects that were checked offline.")
-        public let findings = Field<[PreflightFinding]>("findings", "The problems of the objects and images.")
+        public let findings = Field<[Finding]>("findings", "The problems of the objects and images.")
     }
 
     public static let fields = Fields()

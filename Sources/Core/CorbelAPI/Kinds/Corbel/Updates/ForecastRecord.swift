@@ -6,7 +6,7 @@ public struct ForecastRecord: NestedObject {
         public let clusterName = Field<String?>("cluster", "The name of the EdgeCluster.")
         public let fromRevision = Field<String?>("fromRevision", "The revision that the rehearsal started from.")
         public let toRevision = Field<String?>("toRevision", "The revision that was rehearsed.")
-        public let refusal = Field<Notice?>("refused", "Why there is no forecast.")
+        public let refusal = Field<Finding?>("refused", "Why there is no forecast.")
         public let isSafe = Field<Bool?>(
             "safe",
             "Whether the update completes, no fault scenario makes the cluster's API unavailable, no workload loses "
@@ -20,7 +20,7 @@ public struct ForecastRecord: NestedObject {
         public let hosts = Field<[Host]>("hosts", "The hosts in the order in which the update disrupts them.")
         public let workloads = Field<[Workload]>("workloads", "The workloads and how many of their pods stay ready.")
         public let notRehearsed = Field<[String]>("notRehearsed", "Relevant effects that a rehearsal does not show.")
-        public let findings = Field<[PreflightFinding]>(
+        public let findings = Field<[Finding]>(
             "findings",
             "Problems that would delay the update. A rehearsal starts with a cluster that has none of them.")
         public let contentCheck = Field<ContentCheck?>(

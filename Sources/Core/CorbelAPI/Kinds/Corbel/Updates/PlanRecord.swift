@@ -12,7 +12,7 @@ public struct PlanRecord: NestedObject {
         public let settings = Field<[Change]>(
             "settings", "The changes of site properties, SSH keys, user data and the backup policy.", .omitEmpty)
         public let hosts = Field<[Host]>("hosts", "The hosts in the order of the rollout.")
-        public let warnings = Field<[Notice]>("warnings", "What users should know before they approve the update.")
+        public let warnings = Field<[Finding]>("warnings", "What users should know before they approve the update.")
         public let irreversible = Field<[String]>("irreversible", "Descriptions of the steps that cannot be undone.")
         public let downtime = Field<String?>(
             "downtime", "Why the update takes the cluster down; absent if it does not.")
@@ -115,23 +115,5 @@ public struct PlanRecord: NestedObject {
         }
 
         public static func decodeField(_ json: JSONValue) -> Host? { Host(json: json) }
-    }
-}
-
-/// A message for users, with a reason for programs.
-public struct Notice: NestedObject {
-    public final class Fields: Sendable {
-        public let reason = Field<String>("reason", "The reason in CamelCase.")
-        public let message = Field<String>("message", "A human-readable message with details.")
-    }
-
-    public static let fields = Fields()
-    public var json: JSONValue
-    public init(json: JSONValue) { self.json = json }
-
-    public init(reason: String, message: String) {
-        json = [:]
-        self.reason = reason
-        self.message = message
     }
 }

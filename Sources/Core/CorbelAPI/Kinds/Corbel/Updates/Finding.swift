@@ -1,18 +1,22 @@
-/// A problem that would block or endanger an update: an element of `ClusterUpdate.spec.forecast.findings`.
-public struct PreflightFinding: NestedObject {
+/// What a check has found in a change: a warning of a plan, a problem that would block or endanger an update, or the
+/// reason why it has no forecast.
+public struct Finding: NestedObject {
     public final class Fields: Sendable {
-        public let severity = Field<Severity>("severity", "Whether the problem blocks the update.", ifAbsent: .risks)
+        public let severity = Field<Severity>("severity", "Whether the problem blocks the change.", ifAbsent: .risks)
         public let reason = Field<Reason?>("reason", "The kind of problem.")
         public let host = Field<String?>("host", "The host that has the problem.")
+        public let field = Field<String>(
+            "field", "The path of the field that has the problem, such as `spec.layers[1].values`.", .omitEmpty)
+        public let line = Field<Int?>("line", "The line of that field's text, counted from 1.")
         public let message = Field<String>("message", "A human-readable message with details.")
-        public let remedy = Field<String>("remedy", "What resolves the problem.")
+        public let remedy = Field<String>("remedy", "What resolves the problem.", .omitEmpty)
     }
 
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 
-    public init(_ severity: Severity, _ reason: Reason, host: String? = nil, message: String, remedy: String) {
+    public init(_ severity: Severity, _ reason: Reason?, host: String? = nil, message: String, remedy: String = "") {
         json = [:]
         self.severity = severity
         self.reason = reason
@@ -22,15 +26,17 @@ public struct PreflightFinding: NestedObject {
     }
 
     public enum Severity: String, CaseIterable, FieldValue {
-        /// The update does not complete until the remedy is applied.
+        /// The change is refused, or does not complete, until the remedy is applied.
         case blocks = "Blocks"
         /// The update may complete late, or not at all.
         case risks = "Risks"
-        /// The hub cannot tell whether this is a problem. It does not make a forecast unsafe.
+        /// It may be intended, or the hub cannot tell. It does not make a forecast unsafe.
         case warns = "Warns"
     }
 
     public enum Reason: String, CaseIterable, FieldValue {
+        // The preflight checks.
+
         /// Reconciliation of the cluster is paused.
         case clusterPaused = "ClusterPaused"
         /// A node or a layer is not ready, or containers do not start.
@@ -98,5 +104,54 @@ public struct PreflightFinding: NestedObject {
         case namespaceMissing = "NamespaceMissing"
         /// The hub's registry lacks container images that the revision adds.
         case containerImageMissing = "ContainerImageMissing"
+
+        // The warnings of a plan.
+
+        /// No template, and nothing in Corbel, reads a value.
+        case unreadValue = "UnreadValue"
+        /// Corbel replaces a value with its own.
+        case overriddenValue = "OverriddenValue"
+        /// Values could not be checked against their schema.
+        case uncheckedSchema = "UncheckedSchema"
+        /// A pack does not declare support for the version of Kubernetes.
+        case unsupportedKubernetes = "UnsupportedKubernetes"
+        /// Several layers define the same object.
+        case duplicateDefinition = "DuplicateDefinition"
+        /// A layer's list of container images is incomplete or has unused entries.
+        case imageList = "ImageList"
+        /// A readiness probe does not suit the schema of its kind.
+        case probeMismatch = "ProbeMismatch"
+        /// Neither kube-proxy nor the network layer implements Services.
+        case noServiceProxy = "NoServiceProxy"
+        /// kube-proxy keeps running although the network layer replaces it.
+        case kubeProxyRemains = "KubeProxyRemains"
+        /// A step of a stage has no effect, or may do harm.
+        case stageWarning = "StageWarning"
+        /// The same for the cluster's user data.
+        case userDataWarning = "UserDataWarning"
+        /// A layer writes to a directory that the OS image has to provide.
+        case mountPointNeeded = "MountPointNeeded"
+        /// A sensitive value ends up in an object that is no Secret.
+        case sensitiveValueOutsideSecret = "SensitiveValueOutsideSecret"
+        /// A chart generates a value that differs with each rendering.
+        case generatedValue = "GeneratedValue"
+        /// Corbel's own tests do not cover the combination.
+        case notTested = "NotTested"
+        /// `spec.revert` holds the cluster at an earlier revision.
+        case reverted = "Reverted"
+        /// The change ends `spec.revert`.
+        case revertEnded = "RevertEnded"
+
+        // Why an update has no forecast.
+
+        case clusterMissing = "ClusterMissing"
+        case revisionMissing = "RevisionMissing"
+        case tooManyHosts = "TooManyHosts"
+        /// The simulated cluster does not reach the revision that the update starts from.
+        case doesNotComeUp = "DoesNotComeUp"
+        case timedOut = "TimedOut"
+        /// The process of the rehearsal could not be started.
+        case startFailed = "StartFailed"
+        case forecastFailed = "ForecastFailed"
     }
 }
