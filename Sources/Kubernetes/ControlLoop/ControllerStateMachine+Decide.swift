@@ -6,6 +6,7 @@ extension ControllerStateMachine {
         for change in changes {
             let key = change.object.key
             var matcher = ChangeMatcher(change)
+            recordUnknownValue(in: change, now: now)
             if !isIndexStale, cache.snapshot.index?.isAffected(by: change) == true { isIndexStale = true }
             for (index, own, others) in primaries[key.kind] ?? []
             where matcher.matches(own) || matcher.matches(others) && !isOwnWrite(change) {
@@ -79,7 +80,7 @@ extension ControllerStateMachine {
             queues[index].done(key)
             return []
         }
-        let outcome = reconciler.reconcile(key, in: cache.snapshot, now: wallClock)
+        let outcome = hold(key, of: reconciler) ?? reconciler.reconcile(key, in: cache.snapshot, now: wallClock)
         var actions = record(outcome.waits, of: workKey, now: now)
         let refusals = cache.snapshot.waits.refusals(to: reconciler.name, at: key)
         if !refusals.isEmpty {

@@ -129,6 +129,9 @@ public struct ControllerStateMachine: Sendable {
     /// The keys that are not reconciled until the cache has seen their own writes.
     var awaitingCache: [WorkKey: CacheWait] = [:]
     var failures: [WorkKey: Int] = [:]
+    /// The cached objects with a value that this release does not know, and the keys that are not reconciled for that.
+    var unknownValues: [ObjectKey: FieldError] = [:]
+    var heldKeys: Set<WorkKey> = []
     var hasMoreToDecide = false
     /// How far the wall clock was ahead of the monotonic one at the last events.
     private var clockOffset: Duration?

@@ -4,7 +4,7 @@
 /// declaration too. The description appears in OpenAPI and in `kubectl explain`.
 public final class Field<Value: FieldValue>: AnyField {
     public let path: [String]
-    /// What a reader gets if the field is absent or invalid.
+    /// What a reader gets if the field is absent or invalid. ``KnownValues`` keeps unknown values from decisions.
     public let absentValue: Value
     public let declaration: FieldSchema
     /// The value that removes the field when it is written; see ``FieldOption/omitEmpty``.

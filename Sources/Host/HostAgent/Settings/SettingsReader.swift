@@ -194,6 +194,9 @@ struct SettingsReader: Sendable {
         guard let settings = HostSettings(in: secret) else {
             throw StatusError(.invalid, "the bootstrap Secret \(name) has no entry `value` with JSON in base64")
         }
+        if let problem = KnownValues(HostSettings.fieldSchema)?.problem(in: settings.json) {
+            throw StatusError(.invalid, "this agent cannot read the bootstrap Secret \(name): \(problem)")
+        }
         return (settings, secret)
     }
 
