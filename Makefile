@@ -177,6 +177,7 @@ seeds: debug-corbel ## fixed seeds of each world, twice, since a seed must deter
 	$(SIMULATE) --seeds 1..5 --world mixed --twice
 	$(SIMULATE) --seeds 1..3 --world dqlite --twice
 	$(SIMULATE) --seeds 5..9 --world cloud --twice
+	$(SIMULATE) --seeds 1..50 --world services --twice
 
 # The commit's sources determine the seeds, so a failure can be repeated.
 fresh-seeds: debug-corbel ## seeds that have not run before: SEEDS=200 of WORLD=one

@@ -58,7 +58,7 @@ public struct SimulationCampaign: Sendable {
             func startNext() {
                 guard let seed = next, limit.map({ time.uptime - start < $0 }) ?? true else { return }
                 next = seed < seeds.upperBound ? seed + 1 : nil
-                group.addTask { Simulation(seed: seed, configuration: world.configuration).run(twice: runsTwice) }
+                group.addTask { world.run(seed: seed, twice: runsTwice) }
             }
             for _ in 0..<Self.concurrency { startNext() }
             var expected = first

@@ -30,16 +30,6 @@ public struct Simulation: Sendable {
     /// How long the world may then take to converge.
     private static let convergenceTimeout = Duration.seconds(4 * 3600)
 
-    /// - Parameter twice: Whether to run a second time, to check that the run is deterministic.
-    public func run(twice: Bool) -> SimulationResult {
-        var result = run()
-        if twice, run() != result {
-            let text = "a second run of the same seed left a different trace"
-            result.violations.append(Violation(invariant: "runs are deterministic", text: text, at: result.simulated))
-        }
-        return result
-    }
-
     public func run() -> SimulationResult {
         var world = makeWorld()
         var users = SimulatedUsers()

@@ -16,6 +16,16 @@ public struct SimulationResult: Sendable, Hashable {
     public var steps: Int
     /// The virtual time that the run covered.
     public var simulated: Duration
+
+    /// Runs twice, and adds a violation if the results differ.
+    static func checkingDeterminism(of run: () -> SimulationResult) -> SimulationResult {
+        var result = run()
+        if run() != result {
+            let text = "a second run of the same seed left a different trace"
+            result.violations.append(Violation(invariant: "runs are deterministic", text: text, at: result.simulated))
+        }
+        return result
+    }
 }
 
 extension SimulatedWorld {

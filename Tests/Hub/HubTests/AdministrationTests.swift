@@ -126,7 +126,7 @@ struct AdministrationTests {
             defer { try? store.close() }
             var configuration = HubConfiguration(dataDirectory: directory.path, host: "", port: 0, version: "1")
             configuration.backupDirectory = root + "/backup"
-            let service = BackupService(configuration, directory: directory, store: store, logger: quiet)
+            let service = BackupService(configuration.storage, directory: directory, store: store, logger: quiet)
 
             // A schedule starts its first backup at once, and only at one of the hubs of a store.
             try await service.setPolicy(HubBackupPolicy(json: ["intervalMinutes": 60]))

@@ -210,7 +210,7 @@ struct PlantedBugTests {
                 return Outcome([.update(Unstructured(changed))])
             }
         ]
-        let result = Simulation(seed: 1, configuration: configuration).run(twice: true)
+        let result = SimulationResult.checkingDeterminism(of: Simulation(seed: 1, configuration: configuration).run)
         #expect(result.violations.contains { $0.invariant == "runs are deterministic" }, "\(result.violations)")
     }
 

@@ -9,7 +9,7 @@ struct ScriptTests {
     private static let directory = URL(filePath: packageDirectory + "/Tests/Simulation/Scripts")
 
     /// The scripts of other worlds than `one` are in subdirectories with their names.
-    private static let files = scripts(in: "") + SimulationWorld.allCases.flatMap { scripts(in: "\($0.rawValue)/") }
+    private static let files = scripts(in: "") + SimulationWorld.allCases.filter { $0.configuration != nil }.flatMap { scripts(in: "\($0.rawValue)/") }
 
     private static func scripts(in subdirectory: String) -> [String] {
         let path = directory.path + "/" + subdirectory
@@ -125,15 +125,15 @@ struct ScriptTests {
         let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
         let parts = text.split(separator: "---\n", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         let outcome = parts.last?.split(separator: "\n").map(String.init)
-        let world = SimulationWorld(rawValue: String(file.prefix { $0 != "/" })) ?? .one
+        let world = SimulationWorld(rawValue: String(file.prefix { $0 != "/" }))?.configuration ?? .one
         var script = try Script(parsing: parts[0])
-        let result = Simulation(script, configuration: world.configuration).run()
+        let result = Simulation(script, configuration: world).run()
         #expect(result.violations.isEmpty, "\(result.violations)")
         #expect(result.outcome == outcome, "\(result.outcome.joined(separator: "\n"))")
 
         guard script.entries.contains(where: \.isFault) else { return }
         script.entries.removeAll(where: \.isFault)
-        let faultless = Simulation(script, configuration: world.configuration).run()
+        let faultless = Simulation(script, configuration: world).run()
         #expect(
             faultless.violations.contains { $0.invariant == ScriptProgress.invariant },
             "the script has to `expect` what its faults bring about")

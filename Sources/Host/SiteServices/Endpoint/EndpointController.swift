@@ -9,15 +9,12 @@ import ResourceClient
 /// Holds the virtual IP of `controlPlaneEndpoint` on the site's leader, so that external clients reach a ready API
 /// server whichever hosts are up.
 ///
-/// A DNS name or a host's own address needs no holder. An address that a foreign device uses, such as a load balancer,
-/// is not acquired, unless an earlier leader has recorded it in the lease.
+/// `EndpointPolicy` decides. An address that a foreign device uses, such as a load balancer, is not acquired.
 public struct EndpointController: Sendable {
     /// The lease's annotation with the address that a leader has acquired.
     static let annotation = "corbel.dev/endpoint"
     /// The annotation on that lease with the last term whose leader has acquired and announced the address.
     static let termAnnotation = "corbel.dev/endpoint-term"
-    /// The longest time for which a host that hands over keeps the address after its term.
-    static let successorTimeout = Duration.seconds(4)
     /// The time between two checks of the endpoint.
     private static let interval = Duration.seconds(1)
     /// The time between two checks whether a foreign device still has the address.
@@ -87,10 +84,11 @@ public struct EndpointController: Sendable {
         }
     }
 
-    /// Returns the conflict that prevents acquiring the address. An address that the lease records is not probed: a
-    /// former leader that this host does not know may still reply to ARP requests for it.
+    /// Returns the conflict that prevents acquiring the address.
     private func findConflict(for host: String, in term: Term) async -> String? {
-        if await recorded(Self.annotation, in: term) == host { return nil }
+        guard EndpointPolicy.needsProbe(of: host, recorded: await recorded(Self.annotation, in: term)) else {
+            return nil
+        }
         return await address.conflict(for: host, besides: await directory.servers().map(\.host))
     }
 
@@ -131,7 +129,7 @@ public struct EndpointController: Sendable {
                     { try await untilEndpointChanges(endpoint, in: term) },
                     { await leadership.untilChange(from: term) },
                 ])
-                if leadership.isWithdrawn { try await waitForSuccessor(of: term) }
+                try await linger(after: term)
             },
         ])
     }
@@ -163,19 +161,26 @@ public struct EndpointController: Sendable {
         } while await desiredEndpoint(in: term, holding: endpoint) == endpoint
     }
 
-    /// Returns when the leader of a later term has the address, or after ``successorTimeout``.
-    private func waitForSuccessor(of term: Term) async throws {
+    /// Returns when the host has to release the address.
+    private func linger(after term: Term) async throws {
+        let (isHandingOver, end) = (leadership.isWithdrawn, effects.time.uptime)
+        @Sendable func lingers(announced: Int?) -> Bool {
+            EndpointPolicy.lingers(
+                after: term.number, isHandingOver: isHandingOver, announced: announced,
+                elapsed: effects.time.uptime - end)
+        }
+        guard lingers(announced: nil) else { return }
         try await runTogether([
             {
-                while await recorded(Self.termAnnotation, in: term).flatMap({ Int($0) }) ?? 0 <= term.number {
+                while lingers(announced: await recorded(Self.termAnnotation, in: term).flatMap { Int($0) }) {
                     try await effects.time.sleep(for: .milliseconds(100))
                 }
             },
             {
-                try await effects.time.sleep(for: Self.successorTimeout)
+                try await effects.time.sleep(for: EndpointPolicy.successorTimeout)
                 logger.warning(
                     "no other host has acquired the site's endpoint",
-                    metadata: ["timeout": "\(Self.successorTimeout.goNotation)"])
+                    metadata: ["timeout": "\(EndpointPolicy.successorTimeout.goNotation)"])
             },
         ])
     }
@@ -186,11 +191,11 @@ public struct EndpointController: Sendable {
         do {
             // The site has no cluster before the pivot.
             let clusters = try await term.site.list(EdgeCluster.self, namespace: namespace)
-            guard let spec = clusters.first?.network?.controlPlaneEndpoint,
-                let host = spec.host, let ip = IPAddress(host), ip != IPAddress(ownAddress)
+            let hosts = await directory.servers().map(\.host) + [ownAddress]
+            guard let host = EndpointPolicy.address(of: clusters.first, hosts: hosts),
+                let port = clusters.first?.network?.controlPlaneEndpoint?.port
             else { return nil }
-            let isHostAddress = await directory.servers().contains { IPAddress($0.host) == ip }
-            return isHostAddress ? nil : SocketEndpoint(host: host, port: spec.port)
+            return SocketEndpoint(host: host, port: port)
         } catch {
             logger.debug("cannot read the site's endpoint", metadata: ["error": "\(error)"])
             return held

@@ -8,7 +8,7 @@ public import HubConnection
 /// and redirects new connections before its API server restarts.
 public struct SiteHandover: Sendable {
     /// The longest time that a handover delays anything.
-    static let timeout = EndpointController.successorTimeout + .seconds(1)
+    static let timeout = EndpointPolicy.successorTimeout + .seconds(1)
     /// The time for which a host that is going down stays out of the election. If it still runs then, its shutdown
     /// has failed.
     static let shutdownTimeout = Duration.seconds(120)

@@ -35,7 +35,7 @@ struct SimCommand: TerminalCommand {
     @Option(
         help: """
             one: a cluster of five hosts. mixed: five clusters of one to seven hosts. dqlite: those, with dqlite. \
-            cloud: virtual machines.
+            cloud: virtual machines. services: the virtual IP, local hubs, snapshots and network trials.
             """)
     var world = SimulationWorld.one
 
@@ -75,10 +75,16 @@ struct SimCommand: TerminalCommand {
         guard seeds != nil || checkpoint == nil && !twice else {
             throw ValidationError("--checkpoint and --twice require --seeds")
         }
+        guard world.configuration != nil || script == nil && !shrink else {
+            throw ValidationError("--script and --shrink: the world \(world.rawValue) has no scripts; use --trace")
+        }
     }
 
     func run(in context: CommandContext) async throws -> Int32 {
-        if let script = try await singleScript(context) { return try await run(script, context) }
+        if let configuration = world.configuration, let script = try await singleScript(configuration, context) {
+            return try await run(script, in: configuration, context)
+        }
+        if let seed { return try await show(world.run(seed: seed, keepsTrace: trace != nil), context) }
         let report = try await runCampaign(seeds?.range ?? 1...1, context)
         context.terminal.writeResult(output.render(report.json, text: report.text))
         return report.failures.isEmpty ? 0 : 1
@@ -93,8 +99,8 @@ struct SimCommand: TerminalCommand {
     }
 
     /// Returns the script if a single run is requested.
-    private func singleScript(_ context: CommandContext) async throws -> Script? {
-        if let seed { return Script(drawnFrom: seed, for: world.configuration) }
+    private func singleScript(_ configuration: SimulationConfiguration, _ context: CommandContext) async throws -> Script? {
+        if let seed { return Script(drawnFrom: seed, for: configuration) }
         guard let script else { return nil }
         let bytes = try await context.files.read(context.absolute(script), limit: 1 << 20)
         do {
@@ -105,15 +111,19 @@ struct SimCommand: TerminalCommand {
         }
     }
 
-    private func run(_ script: Script, _ context: CommandContext) async throws -> Int32 {
+    private func run(_ script: Script, in configuration: SimulationConfiguration, _ context: CommandContext) async throws -> Int32 {
         if shrink {
-            let shortest = Simulation(script, configuration: world.configuration).shrunk()
+            let shortest = Simulation(script, configuration: configuration).shrunk()
             context.terminal.writeResult(shortest?.text ?? script.text)
             context.terminal.writeProgress(
                 shortest == nil ? "every invariant held\n" : "this script violates the same invariant\n")
             return shortest == nil ? 0 : 1
         }
-        let result = Simulation(script, configuration: world.configuration, keepsTrace: trace != nil).run()
+        let result = Simulation(script, configuration: configuration, keepsTrace: trace != nil).run()
+        return try await show(result, context)
+    }
+
+    private func show(_ result: SimulationResult, _ context: CommandContext) async throws -> Int32 {
         if let trace {
             let text = result.trace.joined(separator: "\n") + "\n"
             try await context.files.writeDurably(context.absolute(trace), Array(text.utf8), mode: 0o644)
