@@ -34,6 +34,19 @@ public struct UserFacingError: Error, Hashable {
             + error.causes.map { "    " + Self.oneLine("\($0.field): \($0.message)") }
     }
 
+    /// Parses what ``json`` has written.
+    public init(json: JSONValue) {
+        self.init(json["message"]?.stringValue ?? "", hint: json["hint"]?.stringValue ?? "")
+        lines = json["lines"]?.stringList ?? []
+    }
+
+    /// `{message, hint, lines?}`.
+    public var json: JSONValue {
+        var json: JSONValue = ["message": .string(message), "hint": .string(hint)]
+        if !lines.isEmpty { json["lines"] = JSONValue(lines) }
+        return json
+    }
+
     /// Returns a failure to connect to a server.
     public static func connection(_ message: String, hint: String) -> UserFacingError {
         var failure = UserFacingError(message, hint: hint)

@@ -136,30 +136,38 @@ public struct LocalHub: Sendable {
         }
     }
 
-    /// Runs a command of `corbel` as the hub's administrator, and returns its output.
+    /// Applies objects to the project of the hosts, in order. The API server plans the cluster among them.
     ///
-    /// - Throws: `invalid`, with the command's errors.
+    /// - Throws: `StatusError` for the first object that the hub refuses.
+    func apply(_ objects: [JSONValue]) async throws {
+        let client = try await administrator()
+        var options = WriteOptions(fieldManager: "corbel")
+        options.validation = .strict
+        for json in objects {
+            var object = Unstructured(json: json)
+            object.namespace = HubPlacement.project
+            object.json["status"] = nil
+            _ = try await client.patch(object.key, .apply, object.json, subresource: nil, options)
+        }
+    }
+
+    /// Runs the hub's program as its administrator, for work that needs code which the agent does not link: YAML, the
+    /// hub's stores and its accounts. Returns the output.
+    ///
+    /// - Throws: `invalid`, with the program's errors.
     @discardableResult
     func corbel(_ arguments: [String], input: [UInt8] = [], timeout: Duration = .seconds(600)) async throws -> [UInt8] {
         var command = Command(LocalHubLayout.program, arguments, input: input, outputLimit: 4 << 20, timeout: timeout)
         command.environment["KUBECONFIG"] = layout.hub + "/admin.kubeconfig"
+        command.environment["CORBEL_ERROR_FORMAT"] = "json"
         let result = try await effects.commands.run(command)
         if result.isSuccess { return result.output }
-        let errors = Self.errors(in: String(repairing: result.errorOutput))
-        throw StatusError(.invalid, errors.isEmpty ? "corbel \(arguments[0]) failed: \(result.failureReason)" : errors)
-    }
-
-    /// Returns a command's errors for the local UI, whose user has no use for hints about a command line.
-    private static func errors(in output: String) -> String {
-        var text = ""
-        for line in output.split(separator: "\n").drop(while: { !$0.hasPrefix("error: ") }).prefix(40) {
-            guard let start = line.prefixMatch(of: /error: (?:standard input\S* \(object [^)]*\): )?|\s+/) else {
-                continue
-            }
-            if !text.isEmpty { text += text.hasSuffix(":") ? " " : "; " }
-            text.append(contentsOf: line[start.range.upperBound...])
+        // A user of the local UI has no use for the hints, which are about a command line.
+        let errors = result.errorOutput.split(separator: 0x0A).compactMap {
+            (try? JSONValue(parsing: $0))?["message"]?.stringValue
         }
-        return text
+        let fallback = "corbel \(arguments[0]) failed: \(result.failureReason)"
+        throw StatusError(.invalid, errors.isEmpty ? fallback : errors.prefix(40).joined(separator: "; "))
     }
 
     private func httpClient(as name: String, in directory: String) async throws -> any HTTPClient {

@@ -114,9 +114,7 @@ public final class LocalManagement: LocalHubControl {
         if let existing = clusters.first(where: { hasThisHost($0) || $0.name == definition.cluster.name }) {
             throw StatusError(.alreadyExists, "the hub has the cluster \(existing.name): change it in the console")
         }
-        let objects = try definition.objects(with: choices, on: hub.layout.host.name)
-        let document: JSONValue = ["apiVersion": "v1", "kind": "List", "items": .array(objects)]
-        try await hub.corbel(["apply", "--filename=-", "--no-wait"], input: document.encoded)
+        try await hub.apply(try definition.objects(with: choices, on: hub.layout.host.name))
         try await effects.files.remove(inbox.definition)
     }
 

@@ -62,9 +62,15 @@ struct CommandContext: Sendable {
             return 0
         } catch {
             progress.end()
-            terminal.writeProgress(UserFacingError(diagnosing: error).text)
+            show(UserFacingError(diagnosing: error))
             return 1
         }
+    }
+
+    /// Writes an error to standard error: as text, or with `CORBEL_ERROR_FORMAT=json` as one line of JSON.
+    func show(_ failure: UserFacingError) {
+        let isStructured = environment["CORBEL_ERROR_FORMAT"] == "json"
+        terminal.writeProgress(isStructured ? failure.json.encodedText + "\n" : failure.text)
     }
 
     private func interruptible(_ body: @escaping @Sendable () async throws -> Int32) async throws -> Int32 {

@@ -170,16 +170,13 @@ struct LocalManagementTests {
     @Test func aFailedCommandShowsOnlyItsErrors() async throws {
         let output = """
             rendering
-            error: shop cannot be planned:
-                city: is missing
-                pin: is short
-            hint: repeat the command
-            error: standard input:1 (object 1, Secret a): is immutable
+            {"hint":"repeat the command","message":"shop is invalid"}
+            {"hint":"","message":"a is immutable"}
             stopped before standard input
             """
         let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: output))
         let hub = LocalHub(layout: LocalHubLayout(host: host.configuration), effects: host.effects)
-        let error = await #expect(throws: StatusError.self) { try await hub.corbel(["apply"]) }
-        #expect(error?.message == "shop cannot be planned: city: is missing; pin: is short; is immutable")
+        let error = await #expect(throws: StatusError.self) { try await hub.corbel(["bundle"]) }
+        #expect(error?.message == "shop is invalid; a is immutable")
     }
 }

@@ -75,7 +75,7 @@ struct Apply: TerminalCommand {
                     on: manifests, applier: applier, planning: connection.planning, images: connection.images,
                     now: context.time.now)
                 verdict.warnings.forEach(warn)
-                for error in verdict.errors { context.terminal.writeProgress(error.text) }
+                for error in verdict.errors { context.show(error) }
                 guard verdict.errors.isEmpty else { return 1 }
             }
             var report = ApplyReport()
@@ -100,7 +100,7 @@ struct Apply: TerminalCommand {
             } else {
                 context.terminal.writeResult(line + "\n")
             }
-        case .failed(let failure): context.terminal.writeProgress(failure.text)
+        case .failed(let failure): context.show(failure)
         case .stopped(let manifest):
             context.progress.event("stopped before \(manifest.location), which may depend on a rejected object")
         }

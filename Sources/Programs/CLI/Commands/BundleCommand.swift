@@ -164,7 +164,7 @@ struct BundleCommand: ParsableCommand {
                 }
                 var report = ApplyReport()
                 try await applier.apply(manifests, of: nil, into: &report) { outcome in
-                    if case .failed(let failure) = outcome { context.terminal.writeProgress(failure.text) }
+                    if case .failed(let failure) = outcome { context.show(failure) }
                 }
                 context.terminal.writeResult(
                     options.output.render(report.json, text: report.applied.map { $0.line + "\n" }.joined()))

@@ -61,7 +61,7 @@ struct Plan: TerminalCommand {
             context.terminal.writeResult(options.output.render(report.json, text: report.text))
             for failed in report.failed {
                 let failure = options.output == .json ? failed.failure : failed.failureBelowPlan
-                context.terminal.writeProgress(failure.text)
+                context.show(failure)
             }
             guard report.failed.isEmpty else {
                 if out != nil { context.progress.event("the plan was not saved") }

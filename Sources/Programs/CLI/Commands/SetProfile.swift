@@ -66,7 +66,7 @@ struct SetProfile: TerminalCommand {
             }
             let report = try await apply(change, to: clusters, connection)
             context.terminal.writeResult(options.output.render(report.json, text: text(report, namespace)))
-            for failed in report.failed { context.terminal.writeProgress(failed.failure.text) }
+            for failed in report.failed { context.show(failed.failure) }
             return report.hasFailed ? 1 : 0
         }
     }
