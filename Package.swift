@@ -294,8 +294,8 @@ let package = Package(
         module(
             "Host/LocalHubs",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "APIServer", "KubeClient", "ResourceClient", "WebUI",
-                "Bundles", "Disruption", "HubSync", "AgentRuntime", "CloudConfig", "Distributions", "HostDisk",
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "KubeClient", "ResourceClient",
+                "WebUI", "Bundles", "Disruption", "HubSync", "AgentRuntime", "CloudConfig", "Distributions", "HostDisk",
                 "HostStateMachine", "HostStorage", "HubConnection", "LocalUI", logging,
             ]),
         module(
@@ -353,12 +353,13 @@ let package = Package(
             "Hub/Hub",
             [
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
-                "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "ResourceClient",
-                "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore", "Helm", "OCI", "Packs",
-                "Registry", "Snapshots", "Workers", "Alerts", "ClusterControllers", "EdgeClusterController",
-                "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers", "Provisioning",
-                "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit", "Console", "Forecasts",
-                "HostRegistration", "HubRegistry", "HubStorage", "Identity", "Notifications", logging,
+                "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
+                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore", "Helm", "OCI",
+                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "Alerts", "ClusterControllers",
+                "EdgeClusterController", "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers",
+                "Provisioning", "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit",
+                "Console", "Forecasts", "HostRegistration", "HubRegistry", "HubStorage", "Identity", "Notifications",
+                logging,
             ]),
         module(
             "Hub/HubRegistry",

@@ -55,7 +55,8 @@ public final class ProgramRehearser: UpdateRehearser {
         }
         guard result.isSuccess, !result.isTruncated else {
             let errors = String(repairing: result.errorOutput).trimmingLineEnd
-            return Self.refused(.forecastFailed, errors.isEmpty ? "the rehearsal ended with \(result.termination)" : errors)
+            return Self.refused(
+                .forecastFailed, errors.isEmpty ? "the rehearsal ended with \(result.termination)" : errors)
         }
         return Self.outcome(result.output)
     }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import EffectsLinux
 import FoundationEssentials

@@ -10,7 +10,8 @@ struct UnknownValueTests {
         let name = "removing"
         let primary = ConfigMap.groupKind
         let watches = [
-            WatchedKind(EdgeCluster.groupKind, predicate: .matching { _ in false }) { cluster, _ in [key(cluster.name)] }
+            WatchedKind(EdgeCluster.groupKind, predicate: .matching { _ in false }) { cluster, _ in [key(cluster.name)]
+            }
         ]
 
         func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome { Outcome([.remove(key)]) }

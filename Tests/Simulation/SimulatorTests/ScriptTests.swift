@@ -9,7 +9,9 @@ struct ScriptTests {
     private static let directory = URL(filePath: packageDirectory + "/Tests/Simulation/Scripts")
 
     /// The scripts of other worlds than `one` are in subdirectories with their names.
-    private static let files = scripts(in: "") + SimulationWorld.allCases.filter { $0.configuration != nil }.flatMap { scripts(in: "\($0.rawValue)/") }
+    private static let files =
+        scripts(in: "")
+        + SimulationWorld.allCases.filter { $0.configuration != nil }.flatMap { scripts(in: "\($0.rawValue)/") }
 
     private static func scripts(in subdirectory: String) -> [String] {
         let path = directory.path + "/" + subdirectory

@@ -1,7 +1,7 @@
 public import CorbelAPI
 import Reports
 public import ResourceClient
-public import Revisions
+import Revisions
 
 /// Builds the report of `corbel plan` from a server-side dry run and the plans of the affected clusters.
 public struct PlanDraft: Sendable {
@@ -19,7 +19,7 @@ public struct PlanDraft: Sendable {
     ///   - cluster: The name of the only cluster to plan; `nil` for all.
     ///   - now: The time against which preflight checks compare expiry dates and maintenance windows.
     /// - Throws: `UserFacingError` if a manifest is invalid, or if the named cluster is missing or cannot be planned.
-    public init(
+    init(
         manifests: [Manifest], cluster: String?, applier: ObjectApplier, planning: any PlanningService,
         images: ImageCatalog, now: Timestamp
     ) async throws {
@@ -70,27 +70,6 @@ public struct PlanDraft: Sendable {
             client, planning: planning, cluster: cluster, original: original, applied: applied)
         report = PlanReport(objects: applied, clusters: [])
         try await planAffectedClusters(now: now)
-    }
-
-    /// Returns the verdict on `manifests` as a whole, before any of them is applied.
-    ///
-    /// It is empty if no plan can be made: the user may apply objects without being allowed to plan, and the apply
-    /// itself reports an invalid object.
-    public static func verdict(
-        on manifests: [Manifest], applier: ObjectApplier, planning: any PlanningService, images: ImageCatalog,
-        now: Timestamp
-    ) async throws -> Verdict {
-        let kinds = [EdgeCluster.groupKind, ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
-        guard manifests.contains(where: { kinds.contains($0.object.groupKind) }) else { return Verdict() }
-        do {
-            let draft = try await PlanDraft(
-                manifests: manifests, cluster: nil, applier: applier, planning: planning, images: images, now: now)
-            return Verdict(of: draft.report)
-        } catch is UserFacingError {
-            return Verdict()
-        } catch let error as StatusError where !error.isTransient {
-            return Verdict()
-        }
     }
 
     /// Whether a dry run of this field manager is a part of a plan, which judges all of its objects together.
@@ -200,20 +179,18 @@ public struct PlanDraft: Sendable {
         }
     }
 
-    /// Rehearses the change of each plan. Clusters that cannot be rehearsed keep their plans without a forecast.
+    /// Adds a forecast to each plan with changes, and returns a note for each cluster that cannot have one.
     ///
-    /// - Parameter forecast: Rehearses a change. It throws `UserFacingError` if that change cannot be rehearsed.
-    public mutating func rehearse(
-        with forecast: (ProposedChange) async throws -> PlanForecast, progress: (String) -> Void
-    ) async throws {
+    /// - Parameter forecast: Returns the outcome of a change's rehearsal; `nil` if there is none yet.
+    mutating func addForecasts(_ forecast: (ProposedChange) -> Result<PlanForecast, UserFacingError>?) -> [String] {
         let durations = FleetDurations.shared(inputs.map(\.durations))
+        var notes: [String] = []
         for (index, plan) in report.clusters.enumerated() where plan.plan.hasChanges {
-            let (input, name) = (inputs[index], plan.plan.clusterName)
+            let input = inputs[index]
             guard let current = input.current else {
-                progress("\(name) does not exist yet: nothing to rehearse")
+                notes.append("\(plan.plan.clusterName) does not exist yet: nothing to rehearse")
                 continue
             }
-            progress("rehearsing the change to \(name)")
             let running = plan.embeddedOrigins.first { $0.name == current.name } ?? current
             var change = ProposedChange(
                 cluster: input.cluster, from: running, to: plan.embeddedRevision, plan: plan.plan,
@@ -221,16 +198,17 @@ public struct PlanDraft: Sendable {
                 kubernetesImageBytes: plan.images.kubernetes.byteCount)
             change.site = plan.site
             change.findPrecedents(in: input.ownUpdates)
-            do {
-                report.clusters[index].forecast = try await forecast(change)
-            } catch let failure as UserFacingError {
-                report.failed.append(FailedPlan(cluster: input.cluster.key, failure: failure))
+            switch forecast(change) {
+            case .success(let found): report.clusters[index].forecast = found
+            case .failure(let failure): report.failed.append(FailedPlan(cluster: input.cluster.key, failure: failure))
+            case nil: break
             }
         }
+        return notes
     }
 
     /// Returns the plan for `corbel apply --plan`, with the state of every object that it depends on.
-    public func saved(server: String) -> SavedPlan {
+    func saved(server: String) -> SavedPlan {
         let written = manifests.map { ($0.object.key, $0.object.apiVersion) }
         let read = inputs.flatMap { input -> [(ObjectKey, String)] in
             let names = Set(input.cluster.profiles.map(\.name))

@@ -77,15 +77,22 @@ public final class PlanningClient: PlanningService {
 
     /// Sends a request, and the objects of it that the hub does not have.
     func post(_ operation: String, _ request: PlanRequest) async throws -> JSONValue {
-        let namespace = request.cluster.namespace
-        let digests = request.objects.map(digest(of:))
-        var body: JSONValue = ["cluster": request.cluster.json, "objects": JSONValue(digests)]
+        var body: JSONValue = ["cluster": request.cluster.json]
         body["newestKubernetes"] = request.newestKubernetes.map { .string("\($0)") }
+        return try await post(operation, body, objects: request.objects, in: request.cluster.namespace)
+    }
+
+    func post(
+        _ operation: String, _ fields: JSONValue, objects: [Unstructured], in namespace: String
+    ) async throws -> JSONValue {
+        let digests = objects.map(digest(of:))
+        var body = fields
+        body["objects"] = JSONValue(digests)
         // A load balancer may pass each attempt to another hub.
         for _ in 1...8 {
             let response = try await post(operation, body, in: namespace)
             guard let missing = response["missing"]?.arrayValue else { return response }
-            for (object, digest) in zip(request.objects, digests) where missing.contains(.string(digest)) {
+            for (object, digest) in zip(objects, digests) where missing.contains(.string(digest)) {
                 _ = try await post("objects", object.json, in: namespace)
             }
         }
@@ -97,8 +104,8 @@ public final class PlanningClient: PlanningService {
         let request = HTTPRequest(
             "POST", "\(server)\(Self.pathPrefix)\(PercentEncoding.encode(namespace))/\(operation)",
             headers: [HTTPRequest.Header("Content-Type", "application/json")], body: body.encoded,
-            timeout: .seconds(900))
-        let response = try await http.send(request, limit: 16 << 20)
+            timeout: .seconds(3600))
+        let response = try await http.send(request, limit: 512 << 20)
         let json = try? JSONValue(parsing: response.body)
         if response.status == 200, let json { return json }
         if response.status != 404, let json { throw StatusError(json: json) }

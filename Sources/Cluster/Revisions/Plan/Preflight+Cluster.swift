@@ -44,8 +44,7 @@ extension Preflight {
     }
 
     /// - Parameter names: The hosts that have to download the image, unless they have booted it.
-    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> Finding?
-    {
+    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> Finding? {
         let wanted = digests(of: target.systemImages)
         let booted = hosts.filter { host in wanted.contains { $0 == host.os.digest } }.map(\.name)
         guard !wanted.isEmpty, !Set(names).isSubset(of: booted) else { return nil }

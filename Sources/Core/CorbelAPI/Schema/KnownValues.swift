@@ -10,7 +10,8 @@ public struct KnownValues: Sendable {
     /// Returns `nil` if the schema has no enumeration.
     public init?(_ schema: Schema) {
         let named: [(String?, Schema)] = schema.properties.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
-        let elements: [(String?, Schema)] = (schema.items ?? schema.additionalProperties).map { [(nil, $0.schema)] } ?? []
+        let elements: [(String?, Schema)] =
+            (schema.items ?? schema.additionalProperties).map { [(nil, $0.schema)] } ?? []
         allowed = schema.allowedValues
         members = (named + elements).compactMap { key, schema in KnownValues(schema).map { (key, $0) } }
         if allowed.isEmpty, members.isEmpty { return nil }

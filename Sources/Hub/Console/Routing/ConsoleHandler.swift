@@ -44,7 +44,7 @@ public struct ConsoleHandler: RequestHandler {
 
     /// Runs the route of a request. An error becomes a page.
     private func answer(_ request: APIRequest) async -> PageResponse {
-        await InProcessHTTPClient.with(api, for: request) { http in
+        await InProcessHTTPClient.with(api, for: request, userAgent: PageContext.fieldManager) { http in
             let client = KubeClient(server: PageContext.baseURL, httpClient: http, registry: .hub)
             var context = PageContext(
                 request: request, services: services, http: http,

@@ -9,7 +9,7 @@ struct PageContext: Sendable {
     /// The name under which the console owns the fields that it writes.
     static let fieldManager = "corbel-console"
     /// The base URL for ``http``.
-    static let baseURL = "https://hub.invalid"
+    static let baseURL = InProcessHTTPClient.baseURL
 
     /// The browser's request, for its `source`, `userAgent` and `signInCookie`.
     let request: APIRequest

@@ -3,15 +3,19 @@ import APIServer
 import CorbelAPI
 import Digests
 import EdgeClusterController
+import Effects
 import Forecasts
+import KubeClient
 import Operations
 import Planning
+import RegistryClient
 import ResourceClient
 import Revisions
 
 /// The hub's side of `PlanningClient`.
 ///
 ///     POST /plan/v1/namespaces/<namespace>/objects   an object, which is kept in memory for this user
+///     POST /plan/v1/namespaces/<namespace>/plan      a `ChangeRequest` with {"objects": [digest]}, and its plan
 ///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes"}
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
 ///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
@@ -20,16 +24,21 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/hub       responds with the `HubDescription`, for a move
 ///
 /// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
-/// client sends everything that is resolved, so the hub reads no Secret on its behalf.
+/// client sends everything that is resolved, so the hub reads no Secret on its behalf. For `plan`, the hub is that
+/// client itself, with the permissions of the user.
 struct PlanningHandler: RequestHandler {
-    private static let objectLimit = 2000
+    private static let objectLimit = 20_000
     private static let footprintLimit = 64 << 20
 
     let resolver: HubResolver
     let authorizer: any Authorizer
+    let time: any TimeSource
     let describe: @Sendable (_ project: String) async throws -> HubDescription
     /// The objects that clients have sent, by user, namespace and digest.
     let objects = SharedCache<[String], Unstructured>(limit: 128 << 20)
+
+    /// The objects, the registry and the other operations; `nil` in the handler that serves those to a plan.
+    var api: (any RequestHandler)?
 
     func handle(_ request: APIRequest) async -> APIResponse {
         do {
@@ -43,6 +52,9 @@ struct PlanningHandler: RequestHandler {
             }
             guard let body = try? JSONValue(parsing: request.body) else {
                 throw StatusError(.badRequest, "the body is not a JSON document")
+            }
+            if path[1] == "plan", let api {
+                return .document(.init(body: try await plan(body, for: request, in: path[0], api).encoded))
             }
             return .document(.init(body: try await perform(path[1], body, by: request.user, in: path[0]).encoded))
         } catch let error as StatusError {
@@ -81,6 +93,22 @@ struct PlanningHandler: RequestHandler {
             }
             return try await resolver.workloads(at: cluster).json
         default: throw StatusError(.notFound, "plans have no operation \(operation)")
+        }
+    }
+
+    private func plan(
+        _ body: JSONValue, for request: APIRequest, in namespace: String, _ api: any RequestHandler
+    ) async throws -> JSONValue {
+        try await withObjects(of: body, by: request.user, in: namespace) { objects in
+            let change = ChangeRequest(json: body, objects: objects)
+            return try await InProcessHTTPClient.with(api, for: request, userAgent: request.userAgent) { http in
+                let url = InProcessHTTPClient.baseURL
+                let registry = RegistryClient(url: url, http: http, reachesOtherHosts: false)
+                return try await change.response(
+                    in: namespace, client: KubeClient(server: url, httpClient: http, registry: .hub),
+                    planning: PlanningClient(server: url, http: http, registry: registry, time: time),
+                    images: ImageCatalog(registry: registry), now: time.now)
+            }
         }
     }
 
@@ -123,6 +151,22 @@ struct PlanningHandler: RequestHandler {
     private func withRequest(
         _ body: JSONValue, by user: UserInfo, in namespace: String, respond: (PlanRequest) async throws -> JSONValue
     ) async throws -> JSONValue {
+        try await withObjects(of: body, by: user, in: namespace) { objects in
+            let request = PlanRequest(
+                cluster: EdgeCluster(json: body["cluster"] ?? [:]), objects: objects,
+                newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) })
+            guard request.cluster.namespace == namespace, objects.allSatisfy({ $0.namespace == namespace }) else {
+                throw StatusError(.badRequest, "the cluster and all objects must be in the namespace \(namespace)")
+            }
+            return try await respond(request)
+        }
+    }
+
+    /// Calls `respond` with the objects whose digests are in `body`, unless some are missing.
+    private func withObjects(
+        of body: JSONValue, by user: UserInfo, in namespace: String,
+        respond: ([Unstructured]) async throws -> JSONValue
+    ) async throws -> JSONValue {
         let digests = (body["objects"]?.arrayValue ?? []).compactMap(\.stringValue)
         guard digests.count <= Self.objectLimit else {
             throw StatusError(.badRequest, "objects: \(digests.count) are more than \(Self.objectLimit)")
@@ -137,13 +181,7 @@ struct PlanningHandler: RequestHandler {
             guard footprint > Self.footprintLimit else { continue }
             throw StatusError(.requestEntityTooLarge, "objects: take more than \(Self.footprintLimit >> 20) MiB")
         }
-        let request = PlanRequest(
-            cluster: EdgeCluster(json: body["cluster"] ?? [:]), objects: found.compactMap(\.self),
-            newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) })
-        guard request.cluster.namespace == namespace, request.objects.allSatisfy({ $0.namespace == namespace }) else {
-            throw StatusError(.badRequest, "the cluster and all objects must be in the namespace \(namespace)")
-        }
-        return try await respond(request)
+        return try await respond(found.compactMap(\.self))
     }
 
     /// Resolves a request, if the user could have made the hub import the packs that it lacks.

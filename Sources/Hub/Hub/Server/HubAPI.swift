@@ -66,11 +66,15 @@ struct HubAPI: Sendable {
         let registry = HubRegistryHandler(
             registry: hub.userRegistry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer,
             imageRetention: configuration.imageRetention)
-        let planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer) { [hub] in
-            try await hub.description(for: $0)
+        var planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer, time: hub.environment.time) {
+            [hub] in try await hub.description(for: $0)
         }
+        let objects = OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit)
+        planning.api = PathRouter([
+            "/": objects, RegistryHandler.pathPrefix: registry, PlanningClient.pathPrefix: planning,
+        ])
         return [
-            "/": OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit),
+            "/": objects,
             RegistryHandler.pathPrefix: OpenRequestLimitHandler(registry, limit: Self.transferLimit),
             PlanningClient.pathPrefix: OpenRequestLimitHandler(planning, limit: { _ in 8 }),
             AccountAPI.pathPrefix: OpenRequestLimitHandler(hub.access.accounts, limit: { $0.isAnonymous ? 1000 : 20 }),

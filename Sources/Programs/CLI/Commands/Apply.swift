@@ -71,9 +71,7 @@ struct Apply: TerminalCommand {
                     of: prepared, files: context.files, to: connection.registry, absolute: context.absolute)
             }
             if saved == nil {
-                let verdict = try await PlanDraft.verdict(
-                    on: manifests, applier: applier, planning: connection.planning, images: connection.images,
-                    now: context.time.now)
+                let verdict = try await connection.planning.verdict(on: manifests, in: connection.namespace)
                 verdict.warnings.forEach(warn)
                 for error in verdict.errors { context.show(error) }
                 guard verdict.errors.isEmpty else { return 1 }

@@ -1,7 +1,9 @@
 import ArgumentParser
+import CorbelAPI
 import Effects
 import Planning
 import Reports
+import Revisions
 import SimulationRunner
 import Simulator
 
@@ -49,31 +51,29 @@ struct Plan: TerminalCommand {
     func run(in context: CommandContext) async throws -> Int32 {
         let manifests = files.isEmpty ? [] : try await context.manifests(files)
         return try await context.connected(options) { connection in
-            var draft = try await PlanDraft(
-                manifests: manifests, cluster: cluster, applier: try await connection.applier(),
-                planning: connection.planning, images: connection.images, now: context.time.now)
-            if rehearse { try await addForecasts(to: &draft, context) }
-            let report = draft.report
-            if let out, report.failed.isEmpty {
-                try await context.save(draft.saved(server: connection.server), at: out)
+            let request = ChangeRequest(
+                manifests: manifests, cluster: cluster, savedFor: out == nil ? nil : connection.server)
+            let plan = try await connection.planning.plan(
+                request, in: connection.namespace, rehearse: rehearse ? rehearsal(context) : nil)
+            plan.notes.forEach(context.progress.event)
+            if let out, let saved = try plan.saved() {
+                try await context.save(saved, at: out)
                 context.progress.event("saved; to apply it, run `corbel apply --plan \(out)`")
             }
-            context.terminal.writeResult(options.output.render(report.json, text: report.text))
-            for failed in report.failed {
-                let failure = options.output == .json ? failed.failure : failed.failureBelowPlan
-                context.show(failure)
-            }
-            guard report.failed.isEmpty else {
+            context.terminal.writeResult(options.output.render(plan.report, text: plan.text))
+            (options.output == .json ? plan.failures : plan.failuresBelowText).forEach(context.show)
+            guard plan.failures.isEmpty else {
                 if out != nil { context.progress.event("the plan was not saved") }
                 return 1
             }
-            return report.hasChanges ? 2 : 0
+            return plan.hasChanges ? 2 : 0
         }
     }
 
-    private func addForecasts(to draft: inout PlanDraft, _ context: CommandContext) async throws {
+    private func rehearsal(_ context: CommandContext) -> (ProposedChange) async throws -> PlanForecast {
         var rehearser = ParallelRehearser()
-        try await draft.rehearse { change in
+        return { change in
+            context.progress.event("rehearsing the change to \(change.cluster.name)")
             do {
                 let forecast = try await rehearser.forecast(of: change)
                 return PlanForecast(json: forecast.json, text: forecast.text)
@@ -81,8 +81,6 @@ struct Plan: TerminalCommand {
                 throw UserFacingError(
                     "\(error)", hint: "to save the plan anyway, run `corbel plan` without --rehearse")
             }
-        } progress: {
-            context.progress.event($0)
         }
     }
 }

@@ -99,7 +99,9 @@ struct SimCommand: TerminalCommand {
     }
 
     /// Returns the script if a single run is requested.
-    private func singleScript(_ configuration: SimulationConfiguration, _ context: CommandContext) async throws -> Script? {
+    private func singleScript(
+        _ configuration: SimulationConfiguration, _ context: CommandContext
+    ) async throws -> Script? {
         if let seed { return Script(drawnFrom: seed, for: configuration) }
         guard let script else { return nil }
         let bytes = try await context.files.read(context.absolute(script), limit: 1 << 20)
@@ -111,7 +113,9 @@ struct SimCommand: TerminalCommand {
         }
     }
 
-    private func run(_ script: Script, in configuration: SimulationConfiguration, _ context: CommandContext) async throws -> Int32 {
+    private func run(
+        _ script: Script, in configuration: SimulationConfiguration, _ context: CommandContext
+    ) async throws -> Int32 {
         if shrink {
             let shortest = Simulation(script, configuration: configuration).shrunk()
             context.terminal.writeResult(shortest?.text ?? script.text)

@@ -34,7 +34,7 @@ struct ChangedHosts: Sendable {
 
     /// Reports the hosts that could not be changed, and returns the exit code.
     func finish(_ terminal: any Terminal) -> Int32 {
-        for failure in failures { show(failure) }
+        for failure in failures { terminal.writeProgress(failure.text) }
         return failures.isEmpty ? 0 : 1
     }
 }

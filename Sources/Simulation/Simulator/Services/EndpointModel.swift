@@ -67,7 +67,8 @@ struct EndpointModel: ServiceModel {
         let holders = hosts.filter { $0.holding != nil }
         let names = holders.map(\.name)
         run.require(
-            holders.count { $0.handsOverSince == nil } <= 1, "only a handover shares the virtual IP", "\(names) have it")
+            holders.count { $0.handsOverSince == nil } <= 1, "only a handover shares the virtual IP", "\(names) have it"
+        )
         run.require(
             holders.isEmpty || foreignUntil <= run.now, "no foreign device loses its address", "\(names) have it")
     }

@@ -25,7 +25,9 @@ struct HubMembersModel: ServiceModel {
 
     init(_ run: inout ServiceRun) {
         let now = run.now
-        hosts = (1...5).map { Host(name: "\($0)", placement: HubPlacement(role: $0 == 1 ? .first : .client), downUntil: now) }
+        hosts = (1...5).map {
+            Host(name: "\($0)", placement: HubPlacement(role: $0 == 1 ? .first : .client), downUntil: now)
+        }
         cluster.owner = .site
         setControlPlane(["1"])
     }

@@ -58,7 +58,7 @@ struct SnapshotModel: ServiceModel {
             cluster: cluster, snapshots: snapshots, machine: hosts[index].machine, archives: hosts[index].archives,
             now: run.now)
         for var new in plan.creations {
-            new.creationTimestamp = run.now
+            new.json["metadata", "creationTimestamp"] = run.now.encodedField
             snapshots.append(new)
         }
         let needed = restorable.prefix(Self.keep).map(\.name).filter(plan.deletions.contains)
@@ -68,7 +68,10 @@ struct SnapshotModel: ServiceModel {
             if snapshots[own].name == plan.next?.name {
                 run.log("\(host) claims \(snapshots[own].name)")
                 (snapshots[own].takenBy, snapshots[own].startedAt) = (host, run.now)
-                guard crashesUntil <= run.now else { return hosts[index].downUntil = run.now + .seconds(3600) }
+                guard crashesUntil <= run.now else {
+                    hosts[index].downUntil = run.now + .seconds(3600)
+                    return
+                }
                 (snapshots[own].phase, snapshots[own].completedAt) = (.taken, run.now)
                 hosts[index].archives.append(snapshots[own].name)
             } else if hosts[index].archives.contains(snapshots[own].name), destinationDownUntil <= run.now {

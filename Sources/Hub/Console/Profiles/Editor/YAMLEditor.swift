@@ -1,3 +1,4 @@
+import CorbelAPI
 import HTML
 import WebUI
 

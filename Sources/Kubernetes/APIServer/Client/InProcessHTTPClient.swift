@@ -1,10 +1,11 @@
-import APIServer
 import CorbelAPI
-import Effects
-import WebUI
+public import Effects
 
-/// Passes HTTP requests to a handler in the same process, with the user and the address of a browser's request.
-struct InProcessHTTPClient: HTTPClient {
+/// Passes HTTP requests to a handler in the same process, with the user and the address of another request.
+public struct InProcessHTTPClient: HTTPClient {
+    /// The start of every URL.
+    public static let baseURL = "https://hub.invalid"
+
     private typealias Producer = @Sendable () async -> Void
 
     /// How many chunks of a stream may wait for their reader.
@@ -12,25 +13,28 @@ struct InProcessHTTPClient: HTTPClient {
 
     private let handler: any RequestHandler
     private let origin: APIRequest
+    private let userAgent: String
     private let producers: AsyncStream<Producer>.Continuation
 
     /// Runs `body` in the calling task. The watches and other streams that it opens end when it returns.
-    static func with<Value: Sendable>(
-        _ handler: any RequestHandler, for origin: APIRequest, _ body: (InProcessHTTPClient) async -> Value
-    ) async -> Value {
+    public static func with<Value: Sendable>(
+        _ handler: any RequestHandler, for origin: APIRequest, userAgent: String,
+        _ body: (InProcessHTTPClient) async throws -> Value
+    ) async rethrows -> Value {
         let (queue, producers) = AsyncStream.makeStream(of: Producer.self)
-        return await withTaskGroup(of: Void.self) { group in
+        return try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             group.addTask {
                 await withDiscardingTaskGroup { running in
                     for await producer in queue { running.addTask { await producer() } }
                 }
             }
-            return await body(InProcessHTTPClient(handler: handler, origin: origin, producers: producers))
+            return try await body(
+                InProcessHTTPClient(handler: handler, origin: origin, userAgent: userAgent, producers: producers))
         }
     }
 
-    func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
+    public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
         let response = await handler.handle(try apiRequest(request))
         var result = Self.head(of: response)
         guard request.method != "HEAD" else { return result }
@@ -43,7 +47,7 @@ struct InProcessHTTPClient: HTTPClient {
         return result
     }
 
-    func open(_ request: HTTPRequest) async throws -> HTTPStream {
+    public func open(_ request: HTTPRequest) async throws -> HTTPStream {
         let response = await handler.handle(try apiRequest(request))
         let head = Self.head(of: response)
         guard case .content(let content) = response else {
@@ -75,14 +79,14 @@ struct InProcessHTTPClient: HTTPClient {
     }
 
     private func apiRequest(_ request: HTTPRequest) throws -> APIRequest {
-        guard request.url.hasPrefix(PageContext.baseURL + "/") else {
-            throw StatusError(.serviceUnavailable, "the console sends requests only to its own hub")
+        guard request.url.hasPrefix(Self.baseURL + "/") else {
+            throw StatusError(.serviceUnavailable, "only requests to this hub can be sent")
         }
-        let parts = request.url.dropFirst(PageContext.baseURL.count).split(separator: "?", maxSplits: 1)
+        let parts = request.url.dropFirst(Self.baseURL.count).split(separator: "?", maxSplits: 1)
         guard let path = PercentEncoding.decode(parts[0], plusIsSpace: false) else { throw StatusError.brokenEscape }
         var result = APIRequest(
             method: request.method, path: path, query: try parts.count == 2 ? FormEncoding.decode(parts[1]) : [],
-            userAgent: PageContext.fieldManager, body: request.body, user: origin.user, source: origin.source)
+            userAgent: userAgent, body: request.body, user: origin.user, source: origin.source)
         result.fields = request.headers.map { (name: $0.name.lowercased(), value: $0.value) }
         result.accept = result.header("accept") ?? ""
         result.contentType = result.header("content-type") ?? ""

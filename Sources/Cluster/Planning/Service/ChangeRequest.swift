@@ -1,0 +1,129 @@
+public import CorbelAPI
+public import Reports
+public import ResourceClient
+import Revisions
+
+/// Asks the hub what an apply would do. The hub makes the plan with the permissions of the user, so a plan does not
+/// depend on the release of `corbel` that shows it.
+public struct ChangeRequest: Sendable {
+    /// The objects to apply; empty for the pending changes of all clusters.
+    public var manifests: [Manifest]
+    /// The name of the only cluster to plan; `nil` for all.
+    public var cluster: String?
+    /// The URL at which the client reaches the hub, if it wants a plan to save.
+    public var savedFor: String?
+    /// The outcomes of the client's rehearsals, by ``key(of:)``; `nil` for a plan without forecasts. A rehearsal takes
+    /// seconds of a processor for each cluster, so the hub leaves those of plans to their clients.
+    var forecasts: [String: JSONValue]?
+
+    public init(manifests: [Manifest], cluster: String? = nil, savedFor: String? = nil) {
+        self.manifests = manifests
+        self.cluster = cluster
+        self.savedFor = savedFor
+    }
+
+    /// The request without its objects, which travel by digest.
+    var json: JSONValue {
+        let sources = manifests.map { manifest -> JSONValue in
+            [.string(manifest.file), JSONValue(manifest.line), JSONValue(manifest.position)]
+        }
+        var json: JSONValue = ["sources": .array(sources)]
+        json["name"] = cluster.map { .string($0) }
+        json["savedFor"] = savedFor.map { .string($0) }
+        json["forecasts"] = forecasts?.encodedField
+        return json
+    }
+
+    public init(json: JSONValue, objects: [Unstructured]) {
+        let sources = json["sources"]?.arrayValue ?? []
+        manifests = objects.enumerated().map { index, object in
+            let source = sources.dropFirst(index).first?.arrayValue ?? []
+            let numbers = source.compactMap(\.intValue)
+            return Manifest(
+                object: object, file: source.first?.stringValue ?? "request", line: numbers.first ?? 0,
+                position: numbers.last ?? index + 1)
+        }
+        cluster = json["name"]?.stringValue
+        savedFor = json["savedFor"]?.stringValue
+        forecasts = json["forecasts"].flatMap([String: JSONValue].decodeField)
+    }
+
+    static func key(of change: ProposedChange) -> String {
+        "\(change.cluster.namespace)/\(change.from.name)/\(change.to.name)"
+    }
+
+    /// Makes the plan, at the hub.
+    ///
+    /// - Returns: A ``ChangePlan``; `{"rehearse": [change]}` if forecasts are missing; or `{"error"}`.
+    public func response(
+        in namespace: String, client: any ResourceClient, planning: any PlanningService, images: ImageCatalog,
+        now: Timestamp
+    ) async throws -> JSONValue {
+        do {
+            let applier = ObjectApplier(client: client, kinds: KindResolver(.hub), namespace: namespace)
+            var draft = try await PlanDraft(
+                manifests: manifests, cluster: cluster, applier: applier, planning: planning, images: images, now: now)
+            var (missing, notes): ([JSONValue], [String]) = ([], [])
+            if let forecasts {
+                notes = draft.addForecasts { change in
+                    guard let outcome = forecasts[Self.key(of: change)] else {
+                        missing.append(change.json)
+                        return nil
+                    }
+                    if let failure = outcome["error"] { return .failure(UserFacingError(json: failure)) }
+                    return .success(
+                        PlanForecast(json: outcome["json"] ?? [:], text: outcome["text"]?.stringValue ?? ""))
+                }
+            }
+            guard missing.isEmpty else { return ["rehearse": .array(missing)] }
+            return ChangePlan(draft.report, saved: savedFor.map(draft.saved), notes: notes).json
+        } catch let failure as UserFacingError {
+            return ["error": failure.json]
+        }
+    }
+}
+
+/// The hub's response to a ``ChangeRequest``.
+public struct ChangePlan: Sendable {
+    let json: JSONValue
+
+    init(json: JSONValue) { self.json = json }
+
+    fileprivate init(_ report: PlanReport, saved: SavedPlan?, notes: [String]) {
+        let verdict = Verdict(of: report)
+        var json: JSONValue = [
+            "report": report.json, "text": .string(report.text), "notes": JSONValue(notes),
+            "failures": .array(report.failed.map(\.failure.json)),
+            "failuresBelowText": .array(report.failed.map(\.failureBelowPlan.json)),
+            "errors": .array(verdict.errors.map(\.json)), "warnings": JSONValue(verdict.warnings),
+        ]
+        if report.failed.isEmpty { json["saved"] = saved.map { .string($0.text) } }
+        self.json = json
+    }
+
+    /// The ``PlanReport`` for programs, and for people.
+    public var report: JSONValue { json["report"] ?? [:] }
+    public var text: String { json["text"]?.stringValue ?? "" }
+    public var hasChanges: Bool { report["hasChanges"] == true }
+    /// Why a cluster has no forecast, if that is no failure.
+    public var notes: [String] { json["notes"]?.stringList ?? [] }
+    /// The clusters that could not be planned or rehearsed.
+    public var failures: [UserFacingError] { errors("failures") }
+    /// The same, without what ``text`` says already.
+    public var failuresBelowText: [UserFacingError] { errors("failuresBelowText") }
+
+    public var verdict: Verdict {
+        var verdict = Verdict()
+        (verdict.errors, verdict.warnings) = (errors("errors"), json["warnings"]?.stringList ?? [])
+        return verdict
+    }
+
+    /// Returns the plan for `corbel apply --plan`; `nil` unless it was requested and has no failures.
+    public func saved() throws -> SavedPlan? {
+        try json["saved"]?.stringValue.map { try SavedPlan(parsing: Array($0.utf8), file: "the hub's plan") }
+    }
+
+    private func errors(_ key: String) -> [UserFacingError] {
+        (json[key]?.arrayValue ?? []).map(UserFacingError.init(json:))
+    }
+}
