@@ -131,7 +131,7 @@ public struct BundleWriter: Sendable {
                     try Task.checkCancellation()
                 } catch let error as StatusError {
                     guard error.isTransient, attempt < Self.attemptLimit else { throw error }
-                    try await time.sleep(for: .seconds(1 << attempt))
+                    try await time.sleep(for: .seconds(1).doubled(attempt, upTo: .seconds(300)))
                 }
             }
         }

@@ -33,7 +33,7 @@ extension RegistryClient {
                 let offset = last?.offset ?? 0
                 (reached, attempts) = offset > reached ? (offset, 1) : (reached, attempts + 1)
                 guard attempts < Self.attemptLimit, let time else { throw error }
-                try await time.sleep(for: .seconds(1 << attempts))
+                try await time.sleep(for: .seconds(1).doubled(attempts, upTo: .seconds(300)))
             }
         }
     }

@@ -1,8 +1,9 @@
+import CorbelAPI
+
 /// Exponential backoff with jitter: each failure lengthens the delay, up to a limit.
 public struct Backoff: Sendable, Hashable {
     /// The delay after the first failure.
     public var base: Duration
-    public var factor: Double
     /// The longest possible delay, including jitter.
     public var limit: Duration
     /// The largest share of the delay, 0...1, that is randomly subtracted, so that clients that failed together do
@@ -10,12 +11,11 @@ public struct Backoff: Sendable, Hashable {
     public var jitter: Double
 
     public init(
-        base: Duration = .milliseconds(200), factor: Double = 2, limit: Duration = .seconds(60), jitter: Double = 0.25
+        base: Duration = .milliseconds(200), limit: Duration = .seconds(60), jitter: Double = 0.25
     ) {
         precondition(base > .zero && limit >= base, "a backoff requires 0 < base <= limit")
-        precondition(factor >= 1 && (0...1).contains(jitter), "a backoff requires factor >= 1 and jitter in 0...1")
+        precondition((0...1).contains(jitter), "a backoff requires a jitter in 0...1")
         self.base = base
-        self.factor = factor
         self.limit = limit
         self.jitter = jitter
     }
@@ -23,8 +23,6 @@ public struct Backoff: Sendable, Hashable {
     /// Returns the delay after the given number of failures, counted from 1. `random` lies in 0..<1.
     public func delay(failures: Int, random: Double) -> Duration {
         precondition((0..<1).contains(random), "random must be in 0..<1")
-        var delay = base
-        for _ in 1..<max(1, failures) where delay < limit { delay = min(limit, delay * factor) }
-        return delay * (1 - jitter * random)
+        return base.doubled(failures - 1, upTo: limit) * (1 - jitter * random)
     }
 }

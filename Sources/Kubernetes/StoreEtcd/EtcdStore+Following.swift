@@ -34,7 +34,7 @@ extension EtcdStore {
             }
             try Task.checkCancellation()
             // A stream that delivered changes was healthy, and its end says nothing about the next one.
-            delay = broadcaster.revision > start ? .milliseconds(50) : min(delay * 2, .seconds(5))
+            delay = broadcaster.revision > start ? .milliseconds(50) : delay.doubled(1, upTo: .seconds(5))
             try await time.sleep(for: delay)
         }
     }

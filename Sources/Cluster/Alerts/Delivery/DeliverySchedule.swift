@@ -91,7 +91,7 @@ public struct DeliverySchedule: Sendable {
         busy.remove(receiver.key)
         guard var entry = entries[receiver.namespace]?[receiver.name], entry.receiver.generation == receiver.generation
         else { return }
-        let backoff = min(Self.firstRetry * (1 << min(entry.failures, 10)), Self.longestRetry)
+        let backoff = Self.firstRetry.doubled(entry.failures, upTo: Self.longestRetry)
         entry.nextAttempt = hasFailed ? uptime + backoff : uptime
         entry.failures = hasFailed ? entry.failures + 1 : 0
         if job.refreshedLogs != nil, !hasFailed { entry.nextRefresh = uptime + Self.refreshInterval }

@@ -208,7 +208,7 @@ extension CertificateRenewal {
         /// renewal, so that short-lived certificates do not restart the control plane in a loop.
         func backoff(_ now: Timestamp) -> Duration? {
             guard let attempt, attempt.request == request?.rfc3339 else { return nil }
-            let backoff = min(.seconds(60) * (1 << min(attempt.number - 1, 12)), CertificateRenewal.maxDelay)
+            let backoff = Duration.seconds(60).doubled(attempt.number - 1, upTo: CertificateRenewal.maxDelay)
             return attempt.at.remaining(of: backoff, now: now)
         }
 

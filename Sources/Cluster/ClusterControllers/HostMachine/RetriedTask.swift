@@ -22,7 +22,7 @@ struct RetriedTask {
 
     /// Returns the remaining backoff after a failed attempt, or `nil` if the next attempt is due.
     static func backoff(since failure: Timestamp?, after attempts: Int, now: Timestamp) -> Duration? {
-        let delay = min(shortestDelay * (1 << min(attempts - 1, 6)), longestDelay)
+        let delay = shortestDelay.doubled(attempts - 1, upTo: longestDelay)
         return (failure ?? now).remaining(of: delay, now: now)
     }
 

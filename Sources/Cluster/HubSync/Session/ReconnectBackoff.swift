@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// The pauses between a host's attempts to reach its hub: exponential backoff with full jitter, so that a fleet that
 /// lost its hub at one moment does not return at one moment.
 public struct ReconnectBackoff: Sendable {
@@ -19,7 +21,7 @@ public struct ReconnectBackoff: Sendable {
     /// - Parameter fraction: A random number from 0 to 1.
     public mutating func next(_ fraction: Double) -> Duration {
         defer { failures += 1 }
-        return min(window * (1 << min(failures, 10)), max(window, Self.limit)) * fraction
+        return window.doubled(failures, upTo: max(window, Self.limit)) * fraction
     }
 
     /// Records a success.

@@ -126,8 +126,7 @@ extension HostStateMachine {
     }
 
     mutating func backOff(attempt: Int) {
-        let doublings = min(max(attempt - 1, 0), 20)
-        let delay = min(configuration.firstBackoff * (1 << doublings), configuration.longestBackoff)
+        let delay = configuration.firstBackoff.doubled(attempt - 1, upTo: configuration.longestBackoff)
         retry.until = moment.uptime + delay
     }
 }

@@ -64,8 +64,8 @@ extension HostStateMachine {
     mutating func renewalFailed(_ message: String, isSiteUnavailable: Bool = false) {
         certificates.retry.attempts += 1
         certificates.retry.message = message
-        let doublings = min(certificates.retry.attempts - 1, 20)
         let longest = isSiteUnavailable ? configuration.longestBackoff : configuration.longestRenewalBackoff
-        certificates.retry.until = moment.uptime + min(configuration.firstRenewalBackoff * (1 << doublings), longest)
+        let delay = configuration.firstRenewalBackoff.doubled(certificates.retry.attempts - 1, upTo: longest)
+        certificates.retry.until = moment.uptime + delay
     }
 }

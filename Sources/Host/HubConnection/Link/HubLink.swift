@@ -103,7 +103,7 @@ public actor HubLink {
                 }
                 (failures, state) = (0, .unapproved)
             } catch let error as StatusError {
-                (failures, pendingProject) = (min(failures + 1, 6), nil)
+                (failures, pendingProject) = (failures + 1, nil)
                 state = .failed(error.reason, message: error.message)
                 // The log goes to the screen too, where repetitions would scroll the status away.
                 logger.log(
@@ -118,7 +118,7 @@ public actor HubLink {
                         address: configuration.address, hubURL: configuration.hubURL, code: code,
                         hasToken: token != nil))
             }
-            try await time.sleep(for: .seconds(1 << failures))
+            try await time.sleep(for: .seconds(1).doubled(failures, upTo: .seconds(64)))
         }
     }
 
