@@ -5,12 +5,17 @@ import Revisions
 
 /// Builds the report of `corbel plan` from a server-side dry run and the plans of the affected clusters.
 public struct PlanDraft: Sendable {
+    /// The most memory that the objects of a plan may take, before and after the change, in bytes.
+    private static let footprintLimit = 256 << 20
+
     public private(set) var report: PlanReport
     private let manifests: [Manifest]
     private let snapshot: PlanSnapshot
     /// The input of each plan in `report.clusters`.
     private var inputs: [PlanInput] = []
     private var images: ImageCatalog
+    /// Whether the plans keep the objects of their layers. Those of a fleet would take gigabytes.
+    private var keepsLayers = true
 
     /// Applies the manifests as a dry run, and plans the clusters that they affect.
     ///
@@ -26,7 +31,16 @@ public struct PlanDraft: Sendable {
         self.images = images
         self.manifests = try applier.prepare(manifests)
         var applied: [AppliedObject] = []
-        for manifest in self.manifests { applied.append(try await applier.dryRun(manifest)) }
+        var footprint = 0
+        for manifest in self.manifests {
+            let result = try await applier.dryRun(manifest)
+            applied.append(result)
+            footprint += result.object.json.footprint + (result.before?.json.footprint ?? 0)
+            guard footprint > Self.footprintLimit else { continue }
+            throw UserFacingError(
+                "the objects take more than \(Self.footprintLimit >> 20) MiB", hint: "plan fewer of them at a time")
+        }
+        keepsLayers = false
         let namespaces = Set(applied.map(\.object.namespace)).subtracting([""]).union([applier.namespace])
         snapshot = try await PlanSnapshot(applier.client, planning: planning, namespaces: namespaces, applied: applied)
         report = PlanReport(objects: applied, clusters: [])
@@ -137,6 +151,7 @@ public struct PlanDraft: Sendable {
         }
         plan.preflight = input.preflight(of: plan, content: checked, now: now)
         if let failure = plan.objectFailure { report.failed.append(failure) }
+        if !keepsLayers { (plan.embeddedRevision, plan.embeddedOrigins) = (plan.revision, []) }
         report.clusters.append(plan)
         inputs.append(input)
     }
@@ -181,7 +196,8 @@ public struct PlanDraft: Sendable {
 
     /// Adds a forecast to each plan with changes, and returns a note for each cluster that cannot have one.
     ///
-    /// - Parameter forecast: Returns the outcome of a change's rehearsal; `nil` if there is none yet.
+    /// - Parameter forecast: Returns the outcome of a change's rehearsal; `nil` if there is none yet. The
+    ///   change's revisions only refer to their layers.
     mutating func addForecasts(_ forecast: (ProposedChange) -> Result<PlanForecast, UserFacingError>?) -> [String] {
         let durations = FleetDurations.shared(inputs.map(\.durations))
         var notes: [String] = []
@@ -191,10 +207,9 @@ public struct PlanDraft: Sendable {
                 notes.append("\(plan.plan.clusterName) does not exist yet: nothing to rehearse")
                 continue
             }
-            let running = plan.embeddedOrigins.first { $0.name == current.name } ?? current
             var change = ProposedChange(
-                cluster: input.cluster, from: running, to: plan.embeddedRevision, plan: plan.plan,
-                revisions: plan.embeddedOrigins, durations: durations[index], imageBytes: plan.images.system.byteCount,
+                cluster: input.cluster, from: current, to: plan.revision, plan: plan.plan,
+                revisions: input.ownRevisions, durations: durations[index], imageBytes: plan.images.system.byteCount,
                 kubernetesImageBytes: plan.images.kubernetes.byteCount)
             change.site = plan.site
             change.findPrecedents(in: input.ownUpdates)

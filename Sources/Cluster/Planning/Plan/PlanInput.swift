@@ -29,7 +29,7 @@ struct PlanInput: Sendable {
         let resolved = try await resolved()
         let revision = ClusterRevision.next(for: resolved, of: cluster, after: ownRevisions.max { $0.precedes($1) })
         let target = readsLayers ? try await planning.embedded(revision) : revision
-        let originRevisions = readsLayers ? try await embedded(origins.revisions) : origins.revisions
+        let originRevisions = readsLayers ? try await planning.embedded(origins: origins.revisions) : origins.revisions
         let plan = UpdatePlan(
             from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
             warnings: resolved.warnings + userDataWarnings + supportWarnings(for: revision))
@@ -124,26 +124,13 @@ struct PlanInput: Sendable {
             hint: "correct these problems; nothing was changed")
     }
 
-    /// Returns the revisions with their objects. One whose objects are lost, as after a restore, stays as it is.
-    private func embedded(_ revisions: [ClusterRevision]) async throws -> [ClusterRevision] {
-        var all: [ClusterRevision] = []
-        for revision in revisions {
-            do {
-                all.append(try await planning.embedded(revision))
-            } catch let error as StatusError where error.reason == .notFound {
-                all.append(revision)
-            }
-        }
-        return all
-    }
-
     /// The progress of a cluster that is still being provisioned.
     private var provisioning: String? {
         guard let before, before.isProvisioning else { return nil }
         return "\(before.readyHosts) of \(before.desiredHosts) hosts are ready"
     }
 
-    private var ownRevisions: [ClusterRevision] { revisions.filter { $0.clusterName == cluster.name } }
+    var ownRevisions: [ClusterRevision] { revisions.filter { $0.clusterName == cluster.name } }
 
     /// The current revision; during provisioning, the latest one.
     var current: ClusterRevision? {

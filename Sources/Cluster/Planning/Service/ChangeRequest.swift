@@ -30,22 +30,31 @@ public struct ChangeRequest: Sendable {
         var json: JSONValue = ["sources": .array(sources)]
         json["name"] = cluster.map { .string($0) }
         json["savedFor"] = savedFor.map { .string($0) }
-        json["forecasts"] = forecasts?.encodedField
+        json["rehearses"] = .bool(forecasts != nil)
         return json
+    }
+
+    /// The manifests, and then the forecasts: those of a fleet would not fit into one request.
+    var objects: [Unstructured] {
+        let outcomes = (forecasts ?? [:]).sorted { $0.key < $1.key }.map {
+            Unstructured(json: ["metadata": ["name": .string($0.key)], "outcome": $0.value])
+        }
+        return manifests.map(\.object) + outcomes
     }
 
     public init(json: JSONValue, objects: [Unstructured]) {
         let sources = json["sources"]?.arrayValue ?? []
-        manifests = objects.enumerated().map { index, object in
-            let source = sources.dropFirst(index).first?.arrayValue ?? []
-            let numbers = source.compactMap(\.intValue)
+        manifests = zip(objects, sources).map { object, source in
+            let parts = source.arrayValue ?? []
+            let numbers = parts.compactMap(\.intValue)
             return Manifest(
-                object: object, file: source.first?.stringValue ?? "request", line: numbers.first ?? 0,
-                position: numbers.last ?? index + 1)
+                object: object, file: parts.first?.stringValue ?? "request", line: numbers.first ?? 0,
+                position: numbers.last ?? 1)
         }
         cluster = json["name"]?.stringValue
         savedFor = json["savedFor"]?.stringValue
-        forecasts = json["forecasts"].flatMap([String: JSONValue].decodeField)
+        guard json["rehearses"] == true else { return }
+        forecasts = Dictionary(objects.dropFirst(sources.count).map { ($0.name, $0.json["outcome"] ?? [:]) }) { $1 }
     }
 
     static func key(of change: ProposedChange) -> String {
@@ -79,6 +88,9 @@ public struct ChangeRequest: Sendable {
             return ChangePlan(draft.report, saved: savedFor.map(draft.saved), notes: notes).json
         } catch let failure as UserFacingError {
             return ["error": failure.json]
+        } catch let error as StatusError where error.reason == .notFound {
+            // That status would tell the client that this server makes no plans.
+            return ["error": UserFacingError(error.message).json]
         }
     }
 }

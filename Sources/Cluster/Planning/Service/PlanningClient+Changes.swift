@@ -18,13 +18,17 @@ extension PlanningClient {
         // A cluster may change between two requests, and then needs another rehearsal.
         for _ in 1...4 {
             let response = try await reporting("the hub is making the plan") { [request] in
-                try await self.post("plan", request.json, objects: request.manifests.map(\.object), in: namespace)
+                try await self.post("plan", request.json, objects: request.objects, in: namespace)
             }
             if let failure = response["error"] { throw UserFacingError(json: failure) }
             guard let rehearse, let changes = response["rehearse"]?.arrayValue else {
                 return ChangePlan(json: response)
             }
-            for proposed in try changes.map(ProposedChange.init(json:)) {
+            for var proposed in try changes.map(ProposedChange.init(json:)) {
+                proposed.to = try await embedded(proposed.to)
+                proposed.from = try await embedded(origins: [proposed.from])[0]
+                proposed.origins = try await embedded(origins: proposed.origins)
+                proposed.plan = UpdatePlan(proposed.plan.record, from: proposed.from, to: proposed.to)
                 let key = ChangeRequest.key(of: proposed)
                 do {
                     let forecast = try await rehearse(proposed)

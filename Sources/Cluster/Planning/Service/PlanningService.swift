@@ -24,6 +24,22 @@ public protocol PlanningService: Sendable {
     func embedded(_ revision: ClusterRevision) async throws -> ClusterRevision
 }
 
+extension PlanningService {
+    /// Returns revisions that hosts run with their objects. One whose objects are lost, as after a restore, stays as it
+    /// is.
+    func embedded(origins: [ClusterRevision]) async throws -> [ClusterRevision] {
+        var all: [ClusterRevision] = []
+        for revision in origins {
+            do {
+                all.append(try await embedded(revision))
+            } catch let error as StatusError where error.reason == .notFound {
+                all.append(revision)
+            }
+        }
+        return all
+    }
+}
+
 /// The outcome of a ``PlanRequest``.
 public enum PlanResolution: Sendable, Hashable {
     /// The content as the hub would store it: its layers refer to blobs. It has no secret values.

@@ -29,6 +29,7 @@ import Revisions
 struct PlanningHandler: RequestHandler {
     private static let objectLimit = 20_000
     private static let footprintLimit = 64 << 20
+    private static let planTimeout = Duration.seconds(1800)
 
     let resolver: HubResolver
     let authorizer: any Authorizer
@@ -39,6 +40,8 @@ struct PlanningHandler: RequestHandler {
 
     /// The objects, the registry and the other operations; `nil` in the handler that serves those to a plan.
     var api: (any RequestHandler)?
+    /// The plans in progress, by project. Each has its project's objects and a cache of layers in memory.
+    let plans = FairSemaphore(width: 6, clientWidth: 2, capacity: .max)
 
     func handle(_ request: APIRequest) async -> APIResponse {
         do {
@@ -100,15 +103,29 @@ struct PlanningHandler: RequestHandler {
         _ body: JSONValue, for request: APIRequest, in namespace: String, _ api: any RequestHandler
     ) async throws -> JSONValue {
         try await withObjects(of: body, by: request.user, in: namespace) { objects in
+            _ = await plans.enter(namespace)
+            defer { plans.leave(namespace) }
             let change = ChangeRequest(json: body, objects: objects)
-            return try await InProcessHTTPClient.with(api, for: request, userAgent: request.userAgent) { http in
-                let url = InProcessHTTPClient.baseURL
-                let registry = RegistryClient(url: url, http: http, reachesOtherHosts: false)
-                return try await change.response(
-                    in: namespace, client: KubeClient(server: url, httpClient: http, registry: .hub),
-                    planning: PlanningClient(server: url, http: http, registry: registry, time: time),
-                    images: ImageCatalog(registry: registry), now: time.now)
-            }
+            return try await firstResult(of: [
+                { @Sendable in try await response(to: change, for: request, in: namespace, api) },
+                { @Sendable in
+                    try await time.sleep(for: Self.planTimeout)
+                    throw StatusError(.timeout, "the plan takes over \(Self.planTimeout.goNotation): name a cluster")
+                },
+            ])
+        }
+    }
+
+    private func response(
+        to change: ChangeRequest, for request: APIRequest, in namespace: String, _ api: any RequestHandler
+    ) async throws -> JSONValue {
+        try await InProcessHTTPClient.with(api, for: request, userAgent: request.userAgent) { http in
+            let url = InProcessHTTPClient.baseURL
+            let registry = RegistryClient(url: url, http: http, reachesOtherHosts: false)
+            return try await change.response(
+                in: namespace, client: KubeClient(server: url, httpClient: http, registry: .hub),
+                planning: PlanningClient(server: url, http: http, registry: registry, time: time),
+                images: ImageCatalog(registry: registry), now: time.now)
         }
     }
 
