@@ -1,6 +1,7 @@
 import APIMachinery
 import APIServer
 import CorbelAPI
+import Digests
 import Effects
 public import HostStorage
 import HubSync
@@ -137,10 +138,11 @@ public struct LocalHub: Sendable {
         }
     }
 
-    /// Applies objects to the project of the hosts, in order. The API server plans the cluster among them.
+    /// Applies objects to the project of the hosts, in order, unless their plan has errors.
     ///
     /// - Throws: `StatusError` for the first object that the hub refuses.
     func apply(_ objects: [JSONValue]) async throws {
+        try await requireValidPlan(of: objects)
         let client = try await administrator()
         var options = WriteOptions(fieldManager: "corbel")
         options.validation = .strict
@@ -148,8 +150,25 @@ public struct LocalHub: Sendable {
             var object = Unstructured(json: json)
             object.namespace = HubPlacement.project
             object.json["status"] = nil
+            object.json["metadata", "managedFields"] = nil
             _ = try await client.patch(object.key, .apply, object.json, subresource: nil, options)
         }
+    }
+
+    /// The API server would store a cluster whose charts take long to render, and only warn of it.
+    private func requireValidPlan(of objects: [JSONValue]) async throws {
+        let http = try await httpClient(as: "admin", in: layout.hub + "/pki")
+        func post(_ operation: String, _ body: JSONValue) async throws -> JSONValue {
+            let path = "/plan/v1/namespaces/\(HubPlacement.project)/\(operation)"
+            let url = LocalHubLayout.url(ofHubAt: "127.0.0.1") + path
+            let request = HTTPRequest("POST", url, body: body.encoded, timeout: .seconds(600))
+            return try await http.send(request, limit: 16 << 20).document(from: url)
+        }
+        for object in objects { _ = try await post("objects", object) }
+        let digests = objects.map { SHA256Digest.prefixed(of: $0.encoded) }
+        let plan = try await post("plan", ["objects": JSONValue(digests)])
+        let errors = (plan["errors"]?.arrayValue ?? []).compactMap { $0["message"]?.stringValue }
+        guard errors.isEmpty else { throw StatusError(.invalid, errors.joined(separator: "; ")) }
     }
 
     /// Runs the hub's program as its administrator, for work that needs code which the agent does not link: YAML, the

@@ -43,7 +43,7 @@ public struct ChangeRequest: Sendable {
     }
 
     public init(json: JSONValue, objects: [Unstructured]) {
-        let sources = json["sources"]?.arrayValue ?? []
+        let sources = json["sources"]?.arrayValue ?? objects.map { _ in [] }
         manifests = zip(objects, sources).map { object, source in
             let parts = source.arrayValue ?? []
             let numbers = parts.compactMap(\.intValue)
