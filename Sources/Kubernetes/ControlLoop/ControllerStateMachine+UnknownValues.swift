@@ -32,10 +32,11 @@ extension ControllerStateMachine {
                 $0.affects(object, cache.snapshot)
             }
             guard cause == key || affected.contains(key) else { continue }
-            guard heldKeys.insert(WorkKey(reconciler.name, key)).inserted else { return .done }
+            let waits = cache.snapshot.waits.of(reconciler.name, at: key)
+            guard heldKeys.insert(WorkKey(reconciler.name, key)).inserted else { return Outcome(waits: waits) }
             let message =
-                "\(reconciler.name) leaves \(key) alone: \(problem); change the value, or upgrade Corbel first"
-            return Outcome([.event(EventDraft(about: object, .warning, reason: "UnknownValue", message: message))])
+                "\(reconciler.name) leaves \(key) alone: \(problem); upgrade Corbel, or change or delete the object"
+            return Outcome([.event(EventDraft(about: object, .warning, reason: "UnknownValue", message: message))], waits: waits)
         }
         return nil
     }
