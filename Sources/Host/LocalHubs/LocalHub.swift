@@ -4,6 +4,7 @@ import CorbelAPI
 import Digests
 import Effects
 public import HostStorage
+import HubConnection
 import HubSync
 import KubeClient
 import PKI

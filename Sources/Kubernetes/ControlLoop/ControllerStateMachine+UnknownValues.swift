@@ -32,11 +32,12 @@ extension ControllerStateMachine {
                 $0.affects(object, cache.snapshot)
             }
             guard cause == key || affected.contains(key) else { continue }
-            let waits = cache.snapshot.waits.of(reconciler.name, at: key)
+            let waits = cache.snapshot.waits.waits[reconciler.name]?[key] ?? []
             guard heldKeys.insert(WorkKey(reconciler.name, key)).inserted else { return Outcome(waits: waits) }
             let message =
                 "\(reconciler.name) leaves \(key) alone: \(problem); upgrade Corbel, or change or delete the object"
-            return Outcome([.event(EventDraft(about: object, .warning, reason: "UnknownValue", message: message))], waits: waits)
+            return Outcome(
+                [.event(EventDraft(about: object, .warning, reason: "UnknownValue", message: message))], waits: waits)
         }
         return nil
     }

@@ -2,7 +2,7 @@ public import CorbelAPI
 
 /// The waits of each reconciler, by object.
 public struct ReconcilerWaits: Sendable {
-    private var waits: [String: [ObjectKey: [Wait]]] = [:]
+    private(set) var waits: [String: [ObjectKey: [Wait]]] = [:]
     /// The writes that the server refused, out of those that each reconciler last requested.
     private var refusals: [String: [ObjectKey: [RefusedWrite]]] = [:]
 

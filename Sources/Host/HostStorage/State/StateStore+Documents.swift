@@ -21,11 +21,14 @@ extension StateStore {
         throw EffectError(.corrupt, "\(path(of: Value.file)) and its copy are damaged")
     }
 
-    /// Replaces a document. The old copy goes first, so that it never brings back what the new value lacks.
+    /// Replaces a document. The old copy goes first, so that it never brings back what the new value lacks,
+    /// unless it is all that is left of the old value.
     public func write<Value: StoredState>(_ value: Value) async throws {
         let (bytes, copy) = (value.json.encoded, copyPath(of: Value.file))
-        try await files.remove(copy)
+        let present = try? JSONValue(parsing: await files.read(path(of: Value.file), limit: 8 << 20))
+        if present.flatMap(Value.init(json:)) != nil { try await files.remove(copy) }
         try await files.writeDurably(path(of: Value.file), bytes, mode: 0o600)
+        try await files.remove(copy)
         // A full disk may have room for only one of them.
         try? await files.writeDurably(copy, bytes, mode: 0o600)
     }

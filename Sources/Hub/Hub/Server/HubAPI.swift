@@ -70,7 +70,9 @@ struct HubAPI: Sendable {
             [hub] in try await hub.description(for: $0)
         }
         let objects = OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit)
-        let inner = PathRouter(["/": objects, RegistryHandler.pathPrefix: registry, PlanningClient.pathPrefix: planning])
+        let inner = PathRouter([
+            "/": objects, RegistryHandler.pathPrefix: registry, PlanningClient.pathPrefix: planning,
+        ])
         planning.api = AuditHandler(
             inner, log: hub.audit, time: hub.environment.time, isRoutine: Self.isRoutine, hostGroup: HostIdentity.group)
         return [
