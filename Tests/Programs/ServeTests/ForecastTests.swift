@@ -65,7 +65,7 @@ struct ForecastTests {
             let killed = try await ServeProcess.run(in: directory + "/data") { server in
                 let client = try await server.reconcilingClient()
                 // A rehearsal that takes far longer than the test.
-                try await create("large", workers: 297, client)
+                try await create("large", workers: 57, client)
                 let child = try await eventually("a rehearsal") { try await rehearsal(of: server) }
                 server.send(SIGKILL)
                 _ = try await eventually("the rehearsal ends") { kill(child, 0) == 0 ? nil : true }
