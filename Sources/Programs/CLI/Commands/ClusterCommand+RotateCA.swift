@@ -23,7 +23,7 @@ extension ClusterCommand {
 
                   corbel cluster rotate-ca site --dry-run
                   corbel cluster rotate-ca site
-                  corbel cluster rotate-ca site --until Use    # to replace kubeconfigs before the old ones end
+                  corbel cluster rotate-ca site --until Use    # old kubeconfigs still work
                 """)
 
         @OptionGroup var options: GlobalOptions
