@@ -6,7 +6,9 @@ import Testing
 
 @Suite("A rotation of a cluster's CAs")
 struct CARotationTests {
-    private func reached(_ world: TestWorld) -> String { (world.edgeCluster.currentSettings?.caRotation ?? CARotation()).text }
+    private func reached(_ world: TestWorld) -> String {
+        (world.edgeCluster.currentSettings?.caRotation ?? CARotation()).text
+    }
 
     /// Returns the impact of the pending update, after it has completed.
     private func rollOut(in world: inout TestWorld) -> Impact? {

@@ -16,6 +16,8 @@ struct RotationTests {
             _ = try await openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=first \(usage) -keyout a.key -out a.crt")
             let old = try await CertificateAuthority(
                 certificate: openssl.read("a.crt"), privateKey: openssl.read("a.key"))
+            // The certificate is valid from the moment at which openssl has created it.
+            let now = try CertificateInfo(pem: old.certificate).validity.notBefore
             let new = try old.successor(commonName: "second", now: now, random: random)
             try await openssl.write(new.certificate, to: "b.crt")
             #expect(try await openssl("x509 -in b.crt -noout -text").contains("(2048 bit)"))

@@ -46,6 +46,7 @@ struct KubeadmTests {
             case .waitFor(let condition, _): "wait \(condition)"
             case .remove(let path): "remove \(path)"
             case .concatenate(let paths, _): "copy \(paths.joined(separator: " "))"
+            case .copyFirstCertificate(_, let path): "copy the first certificate to \(path)"
             case .shell(let text, _): text
             default: "\(step.operation)"
             }
@@ -60,6 +61,8 @@ struct KubeadmTests {
     private let patches = " --patches=/etc/kubernetes/corbel/patches"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
+    private let signer = "copy the first certificate to /etc/kubernetes/pki/corbel-signer.crt"
+    private let chain = "copy /etc/kubernetes/pki/apiserver.crt /etc/kubernetes/pki/corbel-cross.crt"
     private let ready = [#"wait datastoreMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
 
     @Test("A restore accepts etcd's data, and leaves the add-ons as the snapshot has them")
@@ -68,6 +71,7 @@ struct KubeadmTests {
         #expect(
             lines == [
                 "kubeadm init phase preflight --ignore-preflight-errors=DirAvailable--var-lib-etcd \(config)",
+                "kubeadm init phase certs ca \(config)",
                 "kubeadm init --skip-phases=preflight,addon --skip-token-print \(config)",
             ])
     }
@@ -232,9 +236,9 @@ struct KubeadmTests {
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "create a key", policy, patch, dnsPatch, "kubeadm init phase preflight \(config)",
-                "write /etc/kubernetes/corbel/init-started",
-                "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied,
+                file, "create a key", signer, policy, patch, dnsPatch, "kubeadm init phase preflight \(config)",
+                "write /etc/kubernetes/corbel/init-started", "kubeadm init phase certs ca \(config)", signer,
+                "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied, chain,
             ]
             #expect(commands(steps) == expected + ready)
         }
@@ -244,7 +248,7 @@ struct KubeadmTests {
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
-        let controlPlane: [String] = [file, policy, patch, dnsPatch] + start.dropFirst()
+        let controlPlane: [String] = [file, signer, policy, patch, dnsPatch] + start.dropFirst() + [chain]
         #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
             commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]

@@ -9,6 +9,8 @@ import Testing
 
 @Suite("Credentials for joining hosts", .timeLimit(.minutes(1)))
 struct JoinPublisherTests {
+    private static let ca = ["/etc/kubernetes/pki/ca.crt": "CA"]
+
     /// Returns a list with a joining worker, or with its cluster.
     private static func list(for url: String, cluster: JSONValue) -> JSONValue {
         var machine = HostMachine(namespace: "default", name: "edge-w")
@@ -22,7 +24,8 @@ struct JoinPublisherTests {
         var secret = Secret(namespace: "default", name: ObjectName.joinSecret("edge"))
         secret.json["data", "worker"] = .string(Base64.encode(Array(present.utf8)))
         let held = Mutex(secret.json)
-        let host = try TestHost(commands: RecordedCommands(.exited(0), output: TestHost.kubeconfig)) { request in
+        let host = try TestHost(files: Self.ca, commands: RecordedCommands(.exited(0), output: TestHost.kubeconfig)) {
+            request in
             if request.method == "PUT" {
                 let update = try JSONValue(parsing: request.body)
                 held.withLock { $0 = update }
@@ -87,7 +90,9 @@ struct JoinPublisherTests {
     @Test("If kubeadm keeps failing, the leader tries again, and reports it once")
     func logsFailingKubeadmOnce() async throws {
         let cluster = EdgeCluster(namespace: "default", name: "edge").json
-        let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "ca.key is missing")) { request in
+        let host = try TestHost(
+            files: Self.ca, commands: RecordedCommands(.exited(1), errorOutput: "ca.key is missing")
+        ) { request in
             if request.url.contains("/secrets/") { throw StatusError(.notFound, "there is no such Secret") }
             return HTTPResponse(Self.list(for: request.url, cluster: cluster))
         }

@@ -74,8 +74,9 @@ struct KubeadmStepsTests {
         let steps = try Kubeadm().initialize(node())
         #expect(
             try await run(steps, &disk, cutOffAt: "--skip-token-print") == [
-                "kubeadm init phase preflight", Self.initialize,
+                "kubeadm init phase preflight", "kubeadm init phase certs ca", Self.initialize,
             ])
+        disk["/etc/kubernetes/pki/ca.crt"] = "CA"
         #expect(
             try await run(steps, &disk) == [Self.initialize],
             "preflight would fail on what the first attempt left behind")

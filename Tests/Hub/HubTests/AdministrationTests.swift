@@ -130,7 +130,7 @@ struct AdministrationTests {
 
             // A schedule starts its first backup at once, and only at one of the hubs of a store.
             try await service.setPolicy(HubBackupPolicy(json: ["intervalMinutes": 60]))
-            let other = BackupService(configuration, directory: directory, store: store, logger: quiet)
+            let other = BackupService(configuration.storage, directory: directory, store: store, logger: quiet)
             try await other.startIfDue()
             #expect(try await other.status().job == nil)
             await #expect(throws: StatusError.self) { try await service.start(verifying: nil) }

@@ -231,7 +231,8 @@ struct ForecastServiceTests {
             let update = try await fixture.update { $0.forecast != nil }
             #expect(
                 update.forecast?.json == [
-                    "toRevision": .string(update.toRevision), "refused": ["reason": "DoesNotComeUp", "message": "no"],
+                    "toRevision": .string(update.toRevision),
+                    "refused": ["severity": "Risks", "reason": "DoesNotComeUp", "message": "no"],
                     "contentCheck": [:],
                 ])
             _ = try await fixture.client.create(ForecastSample.update("other"), by: "test")

@@ -25,7 +25,10 @@ struct UnknownValueTests {
     }
 
     private func mutations(_ actions: [ControllerStateMachine.Action]) -> [Mutation] {
-        actions.flatMap { if case .perform(let work) = $0 { work.mutations } else { [] } }
+        actions.flatMap { action -> [Mutation] in
+            guard case .perform(let work) = action else { return [] }
+            return work.mutations
+        }
     }
 
     @Test("What depends on such an object is left alone with a warning, until the value is gone")
@@ -37,7 +40,11 @@ struct UnknownValueTests {
         let first = mutations(
             machine.handle(.listed(EdgeCluster.groupKind, clusters, resourceVersion: "2"), now: second(0), random: 0))
         #expect(first.compactMap(\.target) == [key("b")])
-        let event = try #require(first.compactMap { if case .event(let draft) = $0 { draft } else { nil } }.first)
+        let events = first.compactMap { mutation -> EventDraft? in
+            guard case .event(let draft) = mutation else { return nil }
+            return draft
+        }
+        let event = try #require(events.first)
         #expect(event.reason == "UnknownValue" && event.about == clusters[0].key)
         #expect(event.message.contains(#"spec.pools[1].role: Unsupported value: "witness""#), "\(event.message)")
 

@@ -48,7 +48,8 @@ struct SetProfileTests {
             #expect(
                 run.results.contains("corbel fleet start NAME --selector 'region=north' -n default\n"),
                 "\(run)")
-            #expect(run.progress == "without base: d\nbase 1.0.0 -> 1.1.0: a, b\nbase 1.1.0 already: c\n", "\(run)")
+            let summary = "without base: d\nbase 1.0.0 -> 1.1.0: a, b\nbase 1.1.0 already: c\n"
+            #expect(run.progress.hasPrefix(summary + "warning: a: not tested"), "\(run)")
             #expect(try await versions(hub) == ["1.1.0", "1.1.0", "1.1.0", "1.0.0", "1.0.0"])
 
             let again = try await CommandLineRun(words + ["-o", "json"], in: hub.directory)

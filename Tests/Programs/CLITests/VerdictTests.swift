@@ -31,7 +31,7 @@ struct VerdictTests {
         Change(spec: values("a: '{{ .corbel.var.zone }}'"), isRefused: true, text: "declares no variable zone"),
         Change(spec: ["network": ["podCIDR": "127.0.0.0/16"]], isRefused: true, text: "the loopback addresses"),
         Change(spec: ["profiles": [["name": "later", "version": "1.0.0"]]], isRefused: false, text: "later"),
-        Change(spec: ["userDataFrom": ["name": "hosts"]], isRefused: false, text: "cannot use its user data"),
+        Change(spec: ["userDataFrom": ["name": "absent-users"]], isRefused: false, text: "absent-users"),
     ]
 
     private func kubectl(_ words: [String], _ input: String, _ hub: TestHub) async throws -> (Bool, String) {
@@ -81,7 +81,7 @@ struct VerdictTests {
             _ = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: Samples.profile() + "\n---\n" + Samples.cluster)
             let profile = Samples.profile() + "\n  variables: [{name: zone, required: true}]\n"
-            let edits = [profile, Samples.cluster.replacing("[host-1]", with: "[host-2]")]
+            let edits = [profile, Samples.cluster + "  backup: {keep: 3}\n"]
             for input in edits {
                 let (isRefused, text) = try await kubectl(["apply", "--server-side", "--force-conflicts"], input, hub)
                 #expect(!isRefused && text.contains("Warning: site cannot be planned"), "\(text)")

@@ -1,8 +1,9 @@
 import ControlLoop
 import CorbelAPI
-import Simulator
 import Synchronization
 import Testing
+
+@testable import Simulator
 
 /// Proves that each invariant fires, by planting faulty reconcilers beside the real ones.
 @Suite("Planted bugs")
