@@ -23,12 +23,14 @@ extension CertificateAuthority {
         _ other: CertificateAuthority, now: Timestamp, random: some RandomSource
     ) throws(StatusError) -> PEM {
         let subject = other.info.certificate
+        // That of a self-signed certificate names its own key, and OpenSSL would look for no other issuer.
+        let extensions = subject.extensions.filter { $0.oid != .X509ExtensionID.authorityKeyIdentifier }
         let certificate = try Self.issuing(other.info.subject) {
             try Certificate(
                 version: .v3, serialNumber: Self.serialNumber(random), publicKey: subject.publicKey,
                 notValidBefore: min(now - Self.backdating, other.info.validity.notBefore).date,
                 notValidAfter: subject.notValidAfter, issuer: info.certificate.subject, subject: subject.subject,
-                extensions: subject.extensions, issuerPrivateKey: key)
+                extensions: try Certificate.Extensions(extensions), issuerPrivateKey: key)
         }
         return try PEM("the certificate", try certificate.serializeAsPEM())
     }
