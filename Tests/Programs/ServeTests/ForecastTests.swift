@@ -2,10 +2,12 @@ import APIMachinery
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Foundation
 import Glibc
 import KubeClient
 import ResourceClient
 import Revisions
+import Synchronization
 import TestSupport
 import Testing
 
@@ -48,15 +50,32 @@ struct ForecastTests {
         _ = try await client.create(update, by: "test")
     }
 
-    /// Returns the child process in which a server rehearses, once it runs at the lowest priority.
-    private func rehearsal(of server: ServeProcess) async throws -> Int32? {
-        for process in try await Corbel.processes(naming: Corbel.path, "rehearse") {
-            // A process may end meanwhile.
-            guard let bytes = try? await LinuxFiles().read("/proc/\(process)/stat", limit: 1 << 12) else { continue }
-            let fields = String(decoding: bytes, as: UTF8.self).split(separator: " ")
-            if fields.count > 18, fields[3] == "\(server.pid)", fields[18] == "19" { return process }
+    /// Suspends the next rehearsal of the server with this directory, once it runs at the lowest priority.
+    ///
+    /// It watches on a thread of its own: other tests may keep a task waiting for longer than a rehearsal takes.
+    private final class Interceptor: Sendable {
+        let process = Mutex<Int32?>(nil)
+
+        init(_ directory: String) {
+            Thread.detachNewThread { [weak self] in
+                while let self {
+                    guard let found = Self.rehearsal(in: directory) else { continue }
+                    kill(found, SIGSTOP)
+                    return process.withLock { $0 = found }
+                }
+            }
         }
-        return nil
+
+        private static func rehearsal(in directory: String) -> Int32? {
+            func read(_ path: String) -> String {
+                String(decoding: FileManager.default.contents(atPath: "/proc/" + path) ?? Data(), as: UTF8.self)
+            }
+            let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+            return names.compactMap { Int32($0) }.first { process in
+                let fields = read("\(process)/stat").split(separator: " ")
+                return fields.count > 18 && fields[18] == "19" && read("\(fields[3])/cmdline").contains(directory)
+            }
+        }
     }
 
     @Test("An update gets a forecast; the rehearsal ends with the server, and the next server repeats it")
@@ -64,21 +83,24 @@ struct ForecastTests {
         try await ScratchDirectory.with { directory in
             let killed = try await ServeProcess.run(in: directory + "/data") { server in
                 let client = try await server.reconcilingClient()
-                // A rehearsal that takes far longer than the test.
+                let first = Interceptor(directory)
                 try await create("large", workers: 57, client)
-                let child = try await eventually("a rehearsal") { try await rehearsal(of: server) }
+                let child = try await eventually("a rehearsal") { first.process.withLock { $0 } }
+                kill(child, SIGCONT)
                 server.send(SIGKILL)
                 _ = try await eventually("the rehearsal ends") { kill(child, 0) == 0 ? nil : true }
             }
             #expect(killed.termination == .signalled(SIGKILL))
+            let second = Interceptor(directory)
             let ended = try await ServeProcess.run(in: directory + "/data") { server in
                 let client = try await server.reconcilingClient()
-                _ = try await eventually("the next server repeats the rehearsal") { try await rehearsal(of: server) }
+                let child = try await eventually("the next server repeats it") { second.process.withLock { $0 } }
                 for update in try await client.list(ClusterUpdate.self, namespace: "default") {
                     let aborted: JSONValue = ["spec": ["aborted": true]]
                     let options = WriteOptions(fieldManager: "test")
                     _ = try await client.patch(update.key, .merge, aborted, subresource: nil, options)
                 }
+                kill(child, SIGCONT)
                 try await create("shop", client)
                 // At the lowest priority, a rehearsal takes long while other programs are busy.
                 let forecast = try await eventually("a forecast", minutes: 15) {
