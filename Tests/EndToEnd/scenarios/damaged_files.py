@@ -26,8 +26,10 @@ def run(test: Scenario):
     test.check("it has kept its DNS server", SERVER in servers, servers)
 
     test.say("certificates, CAs, keys and a kubeconfig are empty after a power cut")
-    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf", "pki/ca.crt", "pki/etcd/ca.key", "pki/sa.key"]
-    test.expect("the host has a copy of its keys", lambda: (host.path("/etc/kubernetes/pki/sa.key.last-good").exists(), ""))
+    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf"]
+    names += ["pki/ca.crt", "pki/etcd/ca.key", "pki/sa.key"]
+    copy = host.path("/etc/kubernetes/pki/sa.key.last-good")
+    test.expect("the host has a copy of its keys", lambda: (copy.exists(), ""))
     host.run("truncate", "--size=0", *[f"/etc/kubernetes/{name}" for name in names])
     host.cut_power()
     host.power_on()
