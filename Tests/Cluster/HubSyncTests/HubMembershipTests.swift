@@ -25,6 +25,7 @@ struct HubMembershipTests {
         Row(members: "1 2?", host: "3", hasData: false, role: .candidate),
         Row(members: "1 2?", host: "2", hasData: false, role: .learner),
         Row(members: "1 4?", host: "4", hasData: false, role: .client),
+        Row(members: "1 4L", controlPlane: "2", host: "2", hasData: false, role: .candidate, change: .remove(id: "4")),
         Row(members: "1 2?", host: "1", role: .voter),
         Row(members: "1 2L", host: "2", role: .learner, change: .promote(id: "2")),
         Row(members: "1 2 3", host: "2", hasData: false, role: .candidate, change: .remove(id: "2")),

@@ -86,6 +86,10 @@ public struct HubMembership: Sendable {
         }
         guard let member = member(on: host) else {
             guard let address = desired[host] else { return (.client, nil) }
+            // etcd takes one learner at a time, and one that has left the control plane is never promoted.
+            if let former = members.first(where: { $0.isLearner && !desired.values.contains($0.address) }) {
+                return (.candidate, .remove(id: former.id))
+            }
             let mayJoin = !hasData && !members.contains { $0.isLearner }
             return (.candidate, mayJoin ? .addLearner(address: address) : nil)
         }
