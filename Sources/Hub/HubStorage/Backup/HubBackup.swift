@@ -171,10 +171,12 @@ extension DataDirectory {
 
     /// Returns the time of the last successful backup of this directory; `nil` if there was none.
     public func lastBackup() async throws -> Timestamp? {
-        let file = "\(path)/\(Self.lastBackupName)"
-        guard try await files.exists(file) else { return nil }
-        let text = String(repairing: try await files.read(file, limit: 64))
-        return Timestamp(rfc3339: text.filter { !$0.isWhitespace })
+        do {
+            let text = String(repairing: try await files.read("\(path)/\(Self.lastBackupName)", limit: 64))
+            return Timestamp(rfc3339: text.filter { !$0.isWhitespace })
+        } catch let error as EffectError where error.code == .notFound {
+            return nil
+        }
     }
 
     /// Records a backup for the hub's metrics. Everybody may read the file, because the hub may run as another user.
