@@ -72,6 +72,7 @@ extension ConditionReason {
     public static let hostFailed = ConditionReason("HostFailed")
     public static let hostReverted = ConditionReason("HostReverted")
     public static let drainTimeout = ConditionReason("DrainTimeout")
+    public static let layerFailed = ConditionReason("LayerFailed")
     public static let kubernetesRefused = ConditionReason("KubernetesRefused")
 
     // MARK: Cluster and Machine

@@ -217,6 +217,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case applyingLayer = "ApplyingLayer"
     /// An object of a layer is not ready.
     case layerNotReady = "LayerNotReady"
+    /// The changed layers of an update are ready, and have to stay so for a while.
+    case layersSettling = "LayersSettling"
     /// Objects that are no longer part of a layer are being deleted.
     case pruningLayer = "PruningLayer"
     /// The site has not loaded the manifests of a layer yet.

@@ -11,6 +11,18 @@ public struct UpdatePolicy: NestedObject {
         public let validateLimit = Field<Duration>(
             "validateLimit", "The hard limit up to which causes outside the host may extend that time: 1s to 168h.",
             default: Defaults.validateLimit)
+        public let settleTime = Field<Duration>(
+            "settleTime",
+            "How long the workloads of changed layers must stay ready before an update completes: 0s to 1h. If unset, "
+                + "30s.", ifAbsent: .seconds(30), .omitEmpty)
+        public let layerTimeout = Field<Duration>(
+            "layerTimeout",
+            "How long a hook may run, and how long the layers of an update may make no progress before it halts: 10s "
+                + "to 24h. If unset, 10m.", ifAbsent: .seconds(600), .omitEmpty)
+        public let revertsLayers = Field<Bool>(
+            "revertLayers",
+            "Whether the site returns to its previous layers by itself if those of an update fail. That deletes the "
+                + "objects which the update has added.", .omitEmpty)
         public let fallbackAfter = Field<Duration>(
             "fallbackAfter",
             "How long a site waits before one host tries its previous OS image, if no host has reached the hub with "

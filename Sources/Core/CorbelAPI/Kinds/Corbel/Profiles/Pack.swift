@@ -33,6 +33,11 @@ public struct Pack: TypedResource, JSONView {
             "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others. "
                 + "If the list is empty, the Kubernetes layer must name an image. Without it, nothing is checked.",
             .each(.semanticVersion), .set, .count(0...100))
+        public let programSchema = Field<String?>(
+            "spec.programSchema",
+            "The flags, feature gates and configuration fields that the programs of a Kubernetes pack accept, as JSON. "
+                + "`corbel image kubernetes` records them, and plans check the layer's values against them.",
+            .length(0...300_000))
         public let images = Field<[String]>(
             "spec.images", "Container images that an air-gapped site needs.", .set, .omitEmpty)
         public let includedImages = Field<[String]>(

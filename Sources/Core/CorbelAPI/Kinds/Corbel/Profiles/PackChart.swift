@@ -9,13 +9,24 @@ public struct PackChart: NestedObject {
             default: .charts)
         public let valueKeys = Field<[String]>(
             "valueKeys",
-            "The top-level values that the chart declares or its templates mention. Plans warn about others.", .set,
+            "The dotted paths of the values that the chart declares or its templates mention. Plans warn about others.",
+            .set, .omitEmpty)
+        public let inputs = Field<[Input]>(
+            "inputs", "What the chart's templates read besides its values, if that needs further runs of Helm.", .set,
             .omitEmpty)
     }
 
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// Something about its cluster that a chart can read.
+    public enum Input: String, CaseIterable, FieldValue {
+        case lookup
+        /// `.Release.IsInstall` or `.Release.IsUpgrade`.
+        case isUpgrade = "Release.IsUpgrade"
+        case revision = "Release.Revision"
+    }
 
     /// Where a chart's values are in those of its layer.
     public enum Section: String, CaseIterable, FieldValue {

@@ -23,6 +23,8 @@ public struct RevisionLayer: NestedObject {
             "images", "The container images that the layer needs, with their registries.", .omitEmpty)
         public let secretKeys = Field<[String]>(
             "secretKeys", "The entries of the layer's Secret that its objects have placeholders for.", .omitEmpty)
+        public let releases = Field<[Release]>(
+            "releases", "The charts that ask whether they are installed or upgraded.", .omitEmpty)
         public let readyToProceed = ProfileLayer.fields.readyToProceed
         public let volumeSnapshots = ProfileLayer.fields.volumeSnapshots
     }
@@ -30,6 +32,21 @@ public struct RevisionLayer: NestedObject {
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// What a chart was told in `.Release`, so that it is told the same until its input changes.
+    public struct Release: NestedObject {
+        public final class Fields: Sendable {
+            public let chart = Field<String>("chart", "The chart's name.")
+            public let revision = Field<Int>("revision", "`.Release.Revision`: 1 for the installation.", ifAbsent: 1)
+            public let input = Field<String>("input", "The fingerprint of the chart, its namespace and its values.")
+            public let firstInput = Field<String>("firstInput", "The fingerprint with which it was installed.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+
+        public init(json: JSONValue) { self.json = json }
+    }
 
     /// Creates an empty layer. Empty fields are written too, because they are part of a revision's digest.
     public init(profile: String, name: String, type: LayerType) {

@@ -39,10 +39,14 @@ public struct ClusterUpdate: TypedResource, JSONView {
         public let affectedHosts = Field<Int?>("status.totalHosts", "The number of hosts that the update affects.")
         public let hostStatuses = Field<[HostRolloutStatus]>(
             "status.hosts", "The progress of each host.", .extensible, .count(0...2 * EdgeCluster.hostLimit))
+        public let orderChanges = Field<[String]>(
+            "status.orderChanges", "Each departure from the planned order of the hosts, with its reason.", .omitEmpty)
+        public let layerRollout = Field<LayerRolloutStatus?>(
+            "status.layers", "The progress of the layers, once all hosts are done.", .extensible)
         public let volumeSnapshotCount = Field<Int?>(
             "status.volumeSnapshots", "The number of VolumeSnapshots from before the update, once all are ready.")
         public let startedAt = Field<Timestamp?>("status.startedAt", "When the rollout started.")
-        public let completedAt = Field<Timestamp?>("status.completedAt", "When the last host committed the update.")
+        public let completedAt = Field<Timestamp?>("status.completedAt", "When the update completed.")
     }
 
     public static let fields = Fields()
@@ -93,6 +97,9 @@ public struct ClusterUpdate: TypedResource, JSONView {
     /// Whether the update waits for a user's approval.
     public var awaitsApproval: Bool { self.phase == .pendingApproval && !isApproved }
 
+    /// Whether the update waits for approval, and the hub has neither rehearsed it nor declined to.
+    public var awaitsRehearsal: Bool { awaitsApproval && self.forecast?.toRevision != self.toRevision }
+
     /// Whether the update is approved and continues by itself when the next maintenance window opens.
     public var awaitsWindow: Bool {
         let phase = self.phase
@@ -141,10 +148,15 @@ public struct UpdateApproval: NestedObject {
             "repair",
             "Whether control-plane hosts on which Kubernetes is down are updated at once, and without a drain. "
                 + "Requires `downtime`.", .omitEmpty)
+        public let skipsRehearsal = Field<Bool>(
+            "skipRehearsal", "Whether the approval is given although the update has no forecast yet.", .omitEmpty)
         public let ignoresSystemPods = Field<Bool>(
             "ignoreSystemPods", "Whether the update continues while system pods, such as kube-proxy, are not ready.",
             .omitEmpty)
     }
+
+    /// The field that the hub names when it refuses an approval that comes before the rehearsal.
+    public static let rehearsalField = "spec.approval.\(fields.skipsRehearsal.key)"
 
     public static let fields = Fields()
     public var json: JSONValue

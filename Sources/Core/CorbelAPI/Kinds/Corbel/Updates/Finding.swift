@@ -113,6 +113,8 @@ public struct Finding: NestedObject {
         case overriddenValue = "OverriddenValue"
         /// Values could not be checked against their schema.
         case uncheckedSchema = "UncheckedSchema"
+        /// Settings of Kubernetes do not fit each other, the cluster or its pod network.
+        case settingsMismatch = "SettingsMismatch"
         /// A pack does not declare support for the version of Kubernetes.
         case unsupportedKubernetes = "UnsupportedKubernetes"
         /// Several layers define the same object.
@@ -135,6 +137,8 @@ public struct Finding: NestedObject {
         case sensitiveValueOutsideSecret = "SensitiveValueOutsideSecret"
         /// A chart generates a value that differs with each rendering.
         case generatedValue = "GeneratedValue"
+        /// A chart looks up an object that no earlier layer has.
+        case lookupFindsNothing = "LookupFindsNothing"
         /// Corbel's own tests do not cover the combination.
         case notTested = "NotTested"
         /// `spec.revert` holds the cluster at an earlier revision.

@@ -13,6 +13,10 @@ public struct PlanRecord: NestedObject {
             "settings", "The changes of site properties, SSH keys, user data and the backup policy.", .omitEmpty)
         public let hosts = Field<[Host]>("hosts", "The hosts in the order of the rollout.")
         public let warnings = Field<[Finding]>("warnings", "What users should know before they approve the update.")
+        public let highlights = Field<[String]>(
+            "highlights", "New container images, new privileges, and volumes that are deleted.", .omitEmpty)
+        public let restarts = Field<[String]>(
+            "restarts", "The workloads whose pods are replaced, each with the reason.", .omitEmpty)
         public let irreversible = Field<[String]>("irreversible", "Descriptions of the steps that cannot be undone.")
         public let downtime = Field<String?>(
             "downtime", "Why the update takes the cluster down; absent if it does not.")
@@ -48,7 +52,7 @@ public struct PlanRecord: NestedObject {
         public init(json: JSONValue) { self.json = json }
     }
 
-    /// The change of one value or object. Sensitive values are masked.
+    /// The change of one value or object. Sensitive values are masked, and long parts of an object may be folded.
     public struct Change: NestedObject {
         public final class Fields: Sendable {
             public let path = Field<String>(

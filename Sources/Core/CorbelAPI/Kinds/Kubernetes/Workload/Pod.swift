@@ -76,3 +76,18 @@ extension Schema {
         return status
     }
 }
+
+/// The part of a pod's log to read (core/v1 PodLogOptions).
+public struct PodLogOptions: Sendable, Hashable {
+    public var container: String
+    /// Whether to read the container's previous run.
+    public var isPrevious: Bool
+    /// The number of lines from the end.
+    public var tailLines: Int
+
+    public init(container: String, isPrevious: Bool, tailLines: Int) {
+        self.container = container
+        self.isPrevious = isPrevious
+        self.tailLines = tailLines
+    }
+}
