@@ -16,21 +16,24 @@ extension Mutation {
     }
 }
 
-extension StatusError {
-    /// Returns the error without the secrets, whether it has them as they are, escaped, or to or from Base64.
-    fileprivate func masking(_ secrets: [String]) -> StatusError {
+extension String {
+    /// Returns the text without the secrets, whether it has them as they are, escaped, or to or from Base64.
+    public func masking(_ secrets: [String]) -> String {
         let decoded = secrets.compactMap { Base64.decode($0).map { String(repairing: $0) } }
         let forms = (secrets + decoded).flatMap { text -> [String] in
             [text, String(JSONValue.string(text).encodedText.dropFirst().dropLast()), Base64.encode(Array(text.utf8))]
         }
-        var masked = self
         // The longest first, because one value may contain another.
-        for form in forms.sorted(by: { $0.utf8.count > $1.utf8.count }) where !form.isEmpty {
-            masked.message = masked.message.replacing(form, with: "***")
-            for index in causes.indices {
-                masked.causes[index].message = masked.causes[index].message.replacing(form, with: "***")
-            }
-        }
+        return forms.filter { !$0.isEmpty }.sorted { $0.utf8.count > $1.utf8.count }
+            .reduce(self) { $0.replacing($1, with: "***") }
+    }
+}
+
+extension StatusError {
+    fileprivate func masking(_ secrets: [String]) -> StatusError {
+        var masked = self
+        masked.message = message.masking(secrets)
+        for index in causes.indices { masked.causes[index].message = causes[index].message.masking(secrets) }
         return masked
     }
 

@@ -9,6 +9,8 @@ public struct ObjectQuery: Sendable, Hashable {
     public var key: ObjectKey
     /// The label selector of a list.
     public var labelSelector: String
+    /// Asks for the end of a pod's log instead of the pod. The response is one object with the text in `log`.
+    public var log: PodLogOptions?
 
     public init(_ key: ObjectKey, labelSelector: String = "") {
         self.key = key

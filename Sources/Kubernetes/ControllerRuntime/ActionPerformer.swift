@@ -211,6 +211,9 @@ struct ActionPerformer: Sendable {
     }
 
     private func objects(of query: ObjectQuery) async throws -> [Unstructured] {
+        if let options = query.log {
+            return [Unstructured(json: ["log": .string(try await client.log(of: query.key, options))])]
+        }
         guard query.isList else { return [try await client.get(query.key)] }
         var options = ListOptions(namespace: query.key.namespace.isEmpty ? nil : query.key.namespace)
         options.labelSelector = query.labelSelector

@@ -62,6 +62,17 @@ public struct KubeClient: ResourceClient {
         }
     }
 
+    public func log(of pod: ObjectKey, _ options: PodLogOptions) async throws -> String {
+        let query = [
+            ("container", options.container), ("previous", "\(options.isPrevious)"),
+            ("tailLines", "\(options.tailLines)"), ("limitBytes", "\(64 << 10)"),
+        ]
+        let request = HTTPRequest("GET", url(try await path(of: pod) + "/log", query), headers: headers)
+        let response = try await httpClient.send(request, limit: responseLimit)
+        guard response.status == 200 else { throw Self.error(status: response.status, body: response.body) }
+        return String(repairing: response.body)
+    }
+
     public func list(_ kind: GroupKind, _ options: ListOptions) async throws -> ResourceList {
         let definition = try await definition(of: kind)
         let list = try await call(

@@ -42,6 +42,11 @@ public protocol ResourceClient: Sendable {
     ///
     /// - Throws: `tooManyRequests` while a PodDisruptionBudget forbids it.
     func evict(_ pod: ObjectKey, _ options: DeleteOptions) async throws
+
+    /// Returns at most 64 KiB of a container's log.
+    ///
+    /// - Throws: `notFound` if there is no such pod, or the server has no kubelets.
+    func log(of pod: ObjectKey, _ options: PodLogOptions) async throws -> String
 }
 
 /// A part of an object with a path of its own.
@@ -124,6 +129,10 @@ extension ResourceClient {
     }
 
     public func exists(_ key: ObjectKey) async throws -> Bool { try await find(key) != nil }
+
+    public func log(of pod: ObjectKey, _ options: PodLogOptions) async throws -> String {
+        throw StatusError(.notFound, "this server has no logs of pods")
+    }
 
     /// Returns the object, or `nil` if it does not exist.
     public func find(_ key: ObjectKey) async throws -> Unstructured? {
