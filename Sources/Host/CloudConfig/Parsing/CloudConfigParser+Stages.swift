@@ -48,6 +48,11 @@ extension CloudConfigParser {
         if let file = item.child("environment_file"), item.child("environment") == nil {
             warn(file, "has no effect without `environment`")
         }
+        if step.name?.hasPrefix("skip-copy-") == true {
+            warn(
+                item,
+                "hosts store this step like any other, although its name starts with skip-copy-; only root can read it")
+        }
         if !step.conditions.isEmpty, step.actions.isEmpty {
             warn(item, "the step does nothing; its conditions do not apply to the next step")
         }
