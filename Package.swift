@@ -173,7 +173,7 @@ let package = Package(
         module(
             "Cluster/HubSync", ["CorbelAPI", "Digests", "ControlLoop", "ClusterControllers", "Revisions"],
             settings: optimised),
-        module("Cluster/ObjectChecks", ["CorbelAPI", "APIMachinery", "Revisions"]),
+        module("Cluster/ObjectChecks", ["CorbelAPI", "APIMachinery", "Revisions", "Distributions"]),
         module(
             "Cluster/Operations",
             [
@@ -191,7 +191,7 @@ let package = Package(
             "Cluster/Profiles",
             ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
         module("Cluster/Providers", ["CorbelAPI", "Effects", "PKI", "Registry"]),
-        module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
+        module("Cluster/Reports", ["CorbelAPI", "YAML", "APIMachinery", "ClusterControllers", "Revisions"]),
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
             settings: optimised),
@@ -530,7 +530,10 @@ let package = Package(
             ["CorbelAPI", "Effects", "YAML", "Operations", "Planning", "Profiles", "Reports", "Revisions"]),
         tests(
             "Cluster/ProfilesTests",
-            ["CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Revisions", "HostStateMachine", "TestSupport"]),
+            [
+                "CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Reports", "Revisions", "Distributions",
+                "HostStateMachine", "TestSupport",
+            ]),
         tests(
             "Cluster/ProvidersTests",
             [
@@ -539,7 +542,7 @@ let package = Package(
             ]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),
-        tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),
+        tests("Cluster/RevisionsTests", ["CorbelAPI", "Reports", "Revisions"]),
         tests("Host/CloudConfigTests", ["CorbelAPI", "YAML", "CloudConfig"]),
         tests(
             "Host/DatastoresTests",

@@ -51,7 +51,7 @@ struct RevisionDiffTests {
         #expect(changes.map(\.impact) == [impact])
     }
 
-    @Test("A changed manifest is one change that lists its differences")
+    @Test("A changed manifest is one change with the whole object")
     func diffsManifests() {
         func object(_ name: String, _ replicas: Int) -> Unstructured {
             Unstructured(json: [
@@ -63,8 +63,8 @@ struct RevisionDiffTests {
         fixture["metallb"].manifests = [object("a", 1), object("b", 1)]
         let changes = fixture.changes { $0["metallb"].manifests = [object("a", 2), object("c", 1)] }
         #expect(changes.map(\.path) == ["a", "b", "c"].map { "manifests/Deployment.apps x/\($0)" })
-        #expect(changes.map(\.from) == [["spec.replicas": 1], "present", nil])
-        #expect(changes.map(\.to) == [["spec.replicas": 2], nil, "present"])
+        #expect(changes.map(\.from) == [object("a", 1).json, object("b", 1).json, nil])
+        #expect(changes.map(\.to) == [object("a", 2).json, nil, object("c", 1).json])
         #expect(changes.map(\.ruleID) == ["manifest", "object-deleted", "manifest"])
         #expect(changes.allSatisfy { $0.impact == .workloadRollout })
     }

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Reports
 import Revisions
 import Testing
 

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Reports
 import Revisions
 import Testing
 
@@ -100,8 +101,8 @@ struct UpdatePlanTests {
             $0["metallb"].manifests = (100..<303).map { RevisionFixture.object("Service", "s\($0)", in: "lb") }
         }.revision
         let rows: [(ClusterRevision?, ClusterRevision, String, Int)] = [
-            (without, with, "    + Service lb/s299\n    and 3 more objects\n", 204),
-            (with, without, "    - Service lb/s100\n", 204), (nil, with, "    + Service: 203\n", 2),
+            (without, with, "    + manifests/Service lb/s302 (`corbel plan --full`", 204),
+            (with, without, "      -   name: s100\n", 204), (nil, with, "    + Service: 203\n", 2),
         ]
         for (old, new, line, count) in rows {
             let plan = UpdatePlan(from: old, to: new, hosts: hosts, pools: [])

@@ -1,4 +1,5 @@
 import HTML
+import Reports
 import Testing
 import WebUI
 

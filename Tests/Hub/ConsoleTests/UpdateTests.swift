@@ -52,14 +52,14 @@ struct UpdateTests {
         let layer = PlanRecord.Layer(json: [
             "changes": [
                 ["path": "added", "to": 1], ["path": "retyped", "from": 2, "to": "2"],
-                ["path": "manifests/ConfigMap a/b", "from": ["data.x": "p\nq"], "to": ["data.x": "p\nr"]],
+                ["path": "manifests/ConfigMap a/b", "from": ["data": ["x": "q"]], "to": ["data": ["x": "r"]]],
                 ["path": "kernel", "to": "quiet", "impact": "Reboot"],
             ]
         ])
         let blocks = ChangeBlock.all(of: layer)
-        #expect(blocks.map(\.heading.subject) == ["", "", "ConfigMap a/b, data.x"])
-        #expect(blocks.map(\.current) == ["", "added: (none)\nretyped: 2", "p\nq"])
-        #expect(blocks.map(\.pending) == ["kernel: quiet", "added: 1\nretyped: \"2\"", "p\nr"])
+        #expect(blocks.map(\.heading.subject) == ["", "", "ConfigMap a/b"])
+        #expect(blocks.map(\.current) == ["", "added: (none)\nretyped: 2", "data:\n  x: q"])
+        #expect(blocks.map(\.pending) == ["kernel: quiet", "added: 1\nretyped: \"2\"", "data:\n  x: r"])
     }
 
     @Test("Hosts without any impact do not count as affected")

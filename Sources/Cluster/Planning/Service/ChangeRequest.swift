@@ -12,6 +12,8 @@ public struct ChangeRequest: Sendable {
     public var cluster: String?
     /// The URL at which the client reaches the hub, if it wants a plan to save.
     public var savedFor: String?
+    /// Whether the plan shows every object in full, however long it is.
+    public var isFull = false
     /// The outcomes of the client's rehearsals, by ``key(of:)``; `nil` for a plan without forecasts. A rehearsal takes
     /// seconds of a processor for each cluster, so the hub leaves those of plans to their clients.
     var forecasts: [String: JSONValue]?
@@ -30,6 +32,7 @@ public struct ChangeRequest: Sendable {
         var json: JSONValue = ["sources": .array(sources)]
         json["name"] = cluster.map { .string($0) }
         json["savedFor"] = savedFor.map { .string($0) }
+        json["full"] = .bool(isFull)
         json["rehearses"] = .bool(forecasts != nil)
         return json
     }
@@ -53,6 +56,7 @@ public struct ChangeRequest: Sendable {
         }
         cluster = json["name"]?.stringValue
         savedFor = json["savedFor"]?.stringValue
+        isFull = json["full"] == true
         guard json["rehearses"] == true else { return }
         forecasts = Dictionary(objects.dropFirst(sources.count).map { ($0.name, $0.json["outcome"] ?? [:]) }) { $1 }
     }
@@ -85,7 +89,9 @@ public struct ChangeRequest: Sendable {
                 }
             }
             guard missing.isEmpty else { return ["rehearse": .array(missing)] }
-            return ChangePlan(draft.report, saved: savedFor.map(draft.saved), notes: notes).json
+            var report = draft.report
+            for index in report.clusters.indices { report.clusters[index].plan.isFolded = !isFull }
+            return ChangePlan(report, saved: savedFor.map(draft.saved), notes: notes).json
         } catch let failure as UserFacingError {
             return ["error": failure.json]
         } catch let error as StatusError where error.reason == .notFound {

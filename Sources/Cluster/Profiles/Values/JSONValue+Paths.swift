@@ -5,29 +5,6 @@ extension JSONValue {
     /// Whether the value is a string, a number or a boolean.
     var isScalar: Bool { !isNull && arrayValue == nil && objectValue == nil }
 
-    /// The value at a path. Writing changes only what exists.
-    subscript(at path: ValuePath) -> JSONValue? {
-        get {
-            let rest = ValuePath(Array(path.components.dropFirst()))
-            switch path.components.first {
-            case nil: return self
-            case .field(let name)?: return self[name]?[at: rest]
-            case .index(let index)?: return arrayValue?.dropFirst(index).first?[at: rest]
-            }
-        }
-        set {
-            let rest = ValuePath(Array(path.components.dropFirst()))
-            switch path.components.first {
-            case nil: self = newValue ?? .null
-            case .field(let name)?: self[name]?[at: rest] = newValue
-            case .index(let index)?:
-                guard var elements = arrayValue, elements.indices.contains(index) else { return }
-                elements[index][at: rest] = newValue
-                self = .array(elements)
-            }
-        }
-    }
-
     /// Returns the paths of the strings that match, and of the objects in which the name of a field matches.
     func paths(where matches: (String) -> Bool) -> [ValuePath] {
         var found: [ValuePath] = []

@@ -8,14 +8,14 @@ struct ObjectComparison {
     let newRevision: ClusterRevision
     let values: ValueDiff
 
-    /// Returns one change per object, with the differences by path in `from` and `to`, and then the hooks that run.
+    /// Returns one change per object, with the whole object in `from` and `to`, and then the hooks that run.
     func changes(from old: RevisionLayer, to new: RevisionLayer) -> [PlanRecord.Change] {
         // Most layers are unchanged, and comparing them as a whole is much faster than object by object.
         guard old.manifests != new.manifests else { return [] }
         let (before, after) = (Self.regularObjects(of: old), Self.regularObjects(of: new))
         let dropped = droppedChanges(before.filter { after[$0.key] == nil }.map(\.value), from: old)
         let applied = after.keys.sorted().compactMap { key in after[key].flatMap { change(from: before[key], to: $0) } }
-        return (applied + dropped).sorted { $0.path < $1.path } + Self.hooks(of: new, at: "upgrade")
+        return (applied + dropped).sorted { $0.path < $1.path } + Self.hooks(of: new, at: "upgrade", after: old)
     }
 
     /// Returns the objects of a new layer, and the hooks that run.
@@ -35,16 +35,21 @@ struct ObjectComparison {
     /// Returns what becomes of the objects of a removed layer, and the hooks that run.
     func changes(removing layer: RevisionLayer) -> [PlanRecord.Change] {
         let dropped = droppedChanges(Array(Self.regularObjects(of: layer).values), from: layer)
-        return dropped.sorted { $0.path < $1.path } + Self.hooks(of: layer, at: "delete")
+        return dropped.sorted { $0.path < $1.path } + Self.hooks(of: layer, at: "delete", after: layer)
     }
 
-    /// Returns the hooks that run before and after `install`, `upgrade` or `delete`.
-    private static func hooks(of layer: RevisionLayer, at operation: String) -> [PlanRecord.Change] {
-        layer.manifests.compactMap { object -> Change? in
+    /// Returns the hooks that run before and after `install`, `upgrade` or `delete`. Those that the layer `old` has
+    /// too are shown only as far as they differ.
+    private static func hooks(
+        of layer: RevisionLayer, at operation: String, after old: RevisionLayer? = nil
+    ) -> [PlanRecord.Change] {
+        let known = (old?.manifests ?? []).filter { !$0.hookEvents.isEmpty }
+        return layer.manifests.compactMap { object -> Change? in
             let events = ["pre-\(operation)", "post-\(operation)"].filter { object.hookEvents.contains($0) }
             guard !events.isEmpty else { return nil }
-            let to = JSONValue.string(events.joined(separator: ", "))
-            return Change("hooks/\(object.key)", from: nil, to: to, FixedRule.hook)
+            let (path, rule) = ("hooks/\(object.key)", FixedRule.hook(at: events))
+            if known.contains(object) { return Change(path, from: "unchanged", to: "runs", rule) }
+            return Change(path, from: known.first { $0.key == object.key }?.json, to: object.json, rule)
         }
     }
 
@@ -54,27 +59,27 @@ struct ObjectComparison {
 
     private func change(from old: Unstructured?, to new: Unstructured) -> Change? {
         let path = "manifests/\(new.key)"
-        guard let old else { return Change(path, from: nil, to: JSONValue.string("present"), FixedRule.manifest) }
+        let after = new.withoutSchemaDescriptions.json
+        guard let old else { return Change(path, from: nil, to: after, FixedRule.manifest) }
         guard old != new else { return nil }
-        let differences = values.differences(
-            from: old.withoutSchemaDescriptions.json, to: new.withoutSchemaDescriptions.json)
+        let before = old.withoutSchemaDescriptions.json
+        let differences = values.differences(from: before, to: after)
         guard !differences.isEmpty else { return nil }
-        func side(_ value: KeyPath<ValueDifference, JSONValue?>) -> JSONValue {
-            let shown = differences.compactMap { difference in
-                difference[keyPath: value].map { (difference.path.description, $0) }
-            }
-            return .object(JSONObject(shown) { $1 })
+        var change = Change(path, from: before, to: after, Self.rule(from: old, to: new))
+        // Otherwise both sides of a secret value would look the same.
+        for place in differences.map(\.path) where change.to?[at: place] == change.from?[at: place] {
+            guard change.to?[at: place] == .string(RevisionDiff.mask) else { continue }
+            change.to?[at: place] = .string(RevisionDiff.changedMask)
         }
-        return Change(path, from: side(\.from), to: side(\.to), Self.rule(from: old, to: new))
+        return change
     }
 
     private static func rule(from old: Unstructured, to new: Unstructured) -> ImpactRule {
         if new.groupKind.group == APIGroup.apps, old.spec["template"] != new.spec["template"] {
             return FixedRule.podTemplate
         }
-        let isConfiguration = new.hasKind(ConfigMap.groupKind) || new.hasKind(Secret.groupKind)
-        let changesData = ["data", "stringData", "binaryData"].contains { old.json[$0] != new.json[$0] }
-        return isConfiguration && changesData ? FixedRule.configuration : FixedRule.manifest
+        let changesData = PodConfiguration.dataHash(of: old) != PodConfiguration.dataHash(of: new)
+        return changesData ? FixedRule.configuration : FixedRule.manifest
     }
 
     /// Returns what becomes of objects that a layer no longer has.
@@ -95,7 +100,9 @@ struct ObjectComparison {
                 } else {
                     (nil, FixedRule.objectDeleted)
                 }
-            return Change("manifests/\(object.key)", from: "present", to: outcome, rule)
+            let path = "manifests/\(object.key)"
+            if let outcome { return Change(path, from: "in the layer", to: outcome, rule) }
+            return Change(path, from: object.withoutSchemaDescriptions.json, to: nil, rule)
         }
     }
 }

@@ -4,6 +4,8 @@ public import CorbelAPI
 public struct RevisionDiff: Sendable, Hashable {
     /// The text shown in place of a sensitive value.
     public static let mask = "(sensitive)"
+    /// The same for a value of an object that differs from the one before.
+    static let changedMask = "(sensitive, changed)"
 
     /// All layers, including unchanged ones, in installation order. Removed layers come last.
     public var layers: [PlanRecord.Layer]
@@ -39,11 +41,17 @@ public struct RevisionDiff: Sendable, Hashable {
         let comparison = LayerComparison(from: old, to: new)
         let oldLayers = old.layers
         let newLayers = new.layers
-        layers = newLayers.map { layer in
-            comparison.diff(from: oldLayers.first { $0.identity == layer.identity }, to: layer)
+        // A layer that is renamed is recognized by its pack, unless another use of the pack still has its name.
+        var unmatched = oldLayers.filter { old in
+            !newLayers.contains { $0.identity == old.identity && $0.name == old.name }
         }
-        let kept = Set(newLayers.map(\.identity))
-        layers += oldLayers.filter { !kept.contains($0.identity) }.map { comparison.diff(removing: $0) }
+        layers = newLayers.map { layer in
+            let former =
+                oldLayers.first { $0.identity == layer.identity && $0.name == layer.name }
+                ?? unmatched.firstIndex { $0.identity == layer.identity }.map { unmatched.remove(at: $0) }
+            return comparison.diff(from: former, to: layer)
+        }
+        layers += unmatched.map { comparison.diff(removing: $0) }
     }
 
     /// Merges the diff of hosts that run another revision into this one.
@@ -62,6 +70,11 @@ public struct RevisionDiff: Sendable, Hashable {
         settings += other.settings.filter { !paths.contains($0.path) }
     }
 
+    /// Replaces the changes of all layers that no host reads with those of `other`.
+    mutating func takeObjects(of other: RevisionDiff) {
+        layers = layers.filter { $0.type <= .k8s } + other.layers.filter { $0.type > .k8s }
+    }
+
     /// Takes the impact from the settings of hosts that are not among `members`.
     mutating func disregardHosts(except members: [String]) {
         settings = settings.map { change in
@@ -72,7 +85,7 @@ public struct RevisionDiff: Sendable, Hashable {
 }
 
 extension RevisionLayer {
-    /// The key by which layers are matched: a cluster has one of each infrastructure layer, and no pack twice.
+    /// The key by which layers are matched: a cluster has one of each infrastructure layer.
     fileprivate var identity: String {
         if self.type.isInfrastructure { return self.type.rawValue }
         return self.pack.map { "pack/\($0)" } ?? "layer/\(self.name)"

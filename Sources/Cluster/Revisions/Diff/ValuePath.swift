@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 
 /// The location of a value in a tree.
 public struct ValuePath: Sendable, Hashable, CustomStringConvertible {
@@ -32,6 +32,31 @@ public struct ValuePath: Sendable, Hashable, CustomStringConvertible {
             case .field(let name) where name.isEmpty || name.contains(where: { ".[]\" ".contains($0) }):
                 text += "[\(JSONValue.string(name).encodedText)]"
             case .field(let name): text += text.isEmpty ? name : ".\(name)"
+            }
+        }
+    }
+}
+
+extension JSONValue {
+    /// The value at a path. Writing changes only what exists.
+    public subscript(at path: ValuePath) -> JSONValue? {
+        get {
+            let rest = ValuePath(Array(path.components.dropFirst()))
+            switch path.components.first {
+            case nil: return self
+            case .field(let name)?: return self[name]?[at: rest]
+            case .index(let index)?: return arrayValue?.dropFirst(index).first?[at: rest]
+            }
+        }
+        set {
+            let rest = ValuePath(Array(path.components.dropFirst()))
+            switch path.components.first {
+            case nil: self = newValue ?? .null
+            case .field(let name)?: self[name]?[at: rest] = newValue
+            case .index(let index)?:
+                guard var elements = arrayValue, elements.indices.contains(index) else { return }
+                elements[index][at: rest] = newValue
+                self = .array(elements)
             }
         }
     }

@@ -45,8 +45,7 @@ enum FixedRule {
     static let podTemplate = ImpactRule(
         "pod-template", .workloadRollout, "the pod template of a workload: its pods restart by its strategy")
     static let configuration = ImpactRule(
-        "configuration", .workloadRollout, "a ConfigMap or a Secret: the layer's pods that read it restart")
-    static let hook = ImpactRule("hook", .workloadRollout, "a hook of a chart: it runs at these events")
+        "configuration", .workloadRollout, "a ConfigMap or a Secret: the pods of all layers that read it restart")
     static let objectDeleted = ImpactRule(
         "object-deleted", .workloadRollout, "an object that the layer no longer has: it is deleted")
     static let objectInUse = ImpactRule(
@@ -62,4 +61,8 @@ enum FixedRule {
     static let installPriority = ImpactRule(
         "install-priority", .noOp, "the installation order: it takes effect when layers are next applied")
     static let valuesText = ImpactRule("values-text", .noOp, "comments or notation: the values are the same")
+
+    static func hook(at events: [String]) -> ImpactRule {
+        ImpactRule("hook", .workloadRollout, "a hook of a chart: it runs at \(events.joined(separator: " and "))")
+    }
 }

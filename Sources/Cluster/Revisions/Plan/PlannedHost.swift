@@ -5,7 +5,7 @@ public struct PlannedHost: Sendable, Hashable {
     public var name: String
     public var pool: String
     public var role: HostPool.Role
-    /// The datastore's leader is updated last, so that leadership moves only once.
+    /// The datastore's leader is planned last, so that leadership moves only once.
     public var isDatastoreLeader: Bool
 
     public init(name: String, pool: String, role: HostPool.Role, isDatastoreLeader: Bool = false) {

@@ -6,12 +6,15 @@ public import CorbelAPI
 public struct UpdateOrigins: Sendable, Hashable {
     /// The update's `fromRevision`: the target of the last interrupted rollout, or else the cluster's current revision.
     public private(set) var start: ClusterRevision?
-    private var running: ClusterRevision?
+    /// The revision whose objects the site applies. An update changes them only after its last host.
+    private(set) var applied: ClusterRevision?
+    private(set) var running: ClusterRevision?
     private var updatedHosts: [String: ClusterRevision]
 
     /// Creates origins in which every host runs the same revision; `nil` for a new cluster.
     public init(_ revision: ClusterRevision?) {
         start = revision
+        applied = revision
         running = revision
         updatedHosts = [:]
     }
@@ -30,14 +33,18 @@ public struct UpdateOrigins: Sendable, Hashable {
         }.sorted { $0.target.precedes($1.target) }
         self.running = running
         start = interrupted.last?.target ?? running
+        let last = interrupted.last { $0.update.layerRollout != nil }
+        applied = last?.update.layerRollout?.isReverted == false ? last?.target : running
         updatedHosts = interrupted.reduce(into: [:]) { updatedHosts, entry in
+            // Nothing remains of an update that had only layers, and has reverted them.
+            guard entry.update.layerRollout?.isReverted != true || entry.update.plan.impact.touchesHosts else { return }
             for host in entry.update.hostStatuses where host.phase == .done { updatedHosts[host.name] = entry.target }
         }
     }
 
     /// The revisions that the update starts from, each once, oldest first.
     public var revisions: [ClusterRevision] {
-        let all = [start, running].compactMap(\.self) + Array(updatedHosts.values)
+        let all = [start, applied, running].compactMap(\.self) + Array(updatedHosts.values)
         return Dictionary(all.map { ($0.name, $0) }) { $1 }.values.sorted { $0.precedes($1) }
     }
 
@@ -46,6 +53,7 @@ public struct UpdateOrigins: Sendable, Hashable {
         let copy = { (revision: ClusterRevision) in copies.first { $0.name == revision.name } ?? revision }
         var replaced = self
         replaced.start = start.map(copy)
+        replaced.applied = applied.map(copy)
         replaced.running = running.map(copy)
         replaced.updatedHosts = updatedHosts.mapValues(copy)
         return replaced

@@ -15,6 +15,11 @@ public struct UpdatePlan: Sendable, Hashable {
     public var irreversible: [String]
     /// The downtime that needs an approval; `nil` unless the only control-plane host is disrupted.
     public var downtime: String?
+    /// One sentence for each workload whose pods are replaced.
+    public var restarts: [String] = []
+    /// Whether its text and its ``record`` leave out long parts of objects.
+    public var isFolded = true
+    private var createdLayers: [RevisionLayer] = []
 
     /// - Parameters:
     ///   - old: The revision that the cluster runs; `nil` for a new cluster.
@@ -36,6 +41,7 @@ public struct UpdatePlan: Sendable, Hashable {
         clusterName = new.clusterName
         fromRevision = origins.start?.name
         toRevision = new.name
+        if origins.start == nil { createdLayers = new.layers }
         var merged = RevisionDiff(from: origins.start, to: new)
         var irreversible = IrreversibleSteps.sentences(of: merged, from: origins.start, to: new)
         var diffs: [String?: RevisionDiff] = [origins.start?.name: merged]
@@ -52,6 +58,14 @@ public struct UpdatePlan: Sendable, Hashable {
                 fromRevision: origin?.name)
         }
         merged.disregardHosts(except: hosts.map(\.name))
+        if let applied = origins.applied {
+            if applied.name != origins.start?.name { merged.takeObjects(of: RevisionDiff(from: applied, to: new)) }
+            // The layers above one that has failed are still those of the running revision.
+            let starts = [applied] + [origins.running].compactMap(\.self).filter { $0.name != applied.name }
+            if starts.count > 1 || merged.changes.contains(where: { $0.impact == .workloadRollout }) {
+                restarts = Set(starts.flatMap { WorkloadRestarts.sentences(from: $0, to: new) }).sorted()
+            }
+        }
         diff = merged
         self.warnings = warnings
         self.irreversible = irreversible
@@ -68,6 +82,7 @@ public struct UpdatePlan: Sendable, Hashable {
         hosts = record.hosts
         warnings = []
         irreversible = record.irreversible
+        restarts = record.restarts
         downtime = record.downtime
     }
 
@@ -79,7 +94,9 @@ public struct UpdatePlan: Sendable, Hashable {
         record.toRevision = toRevision
         record.impact = impact
         let layers = diff.changedLayers.map(withAffectedHosts(in:))
-        record.layers = layers.map { $0.abridged(to: PlanRecord.Layer.changesLimit / layers.count) }
+        record.layers = isFolded ? layers.map { $0.abridged(to: PlanRecord.Layer.changesLimit / layers.count) } : layers
+        record.highlights = Self.bounded(highlights)
+        record.restarts = Self.bounded(restarts)
         record.variables = diff.variables
         record.settings = diff.settings.map(withAffectedHosts)
         record.hosts = hosts
@@ -87,6 +104,24 @@ public struct UpdatePlan: Sendable, Hashable {
         record.irreversible = irreversible
         record.downtime = downtime
         return record
+    }
+
+    /// One sentence for each new container image, new privilege and deleted volume.
+    public var highlights: [String] {
+        Highlights.sentences(of: diff.changes + createdObjects, namesImages: fromRevision != nil)
+    }
+
+    /// The objects of a new cluster, which ``diff`` only counts.
+    public var createdObjects: [PlanRecord.Change] {
+        createdLayers.flatMap(\.manifests).filter(\.hookEvents.isEmpty).map {
+            PlanRecord.Change("manifests/\($0.key)", from: nil, to: $0.json, FixedRule.manifest)
+        }
+    }
+
+    private static func bounded(_ sentences: [String]) -> [String] {
+        let limit = 200
+        let more = sentences.count > limit + 1 ? ["and \(sentences.count - limit) more"] : []
+        return sentences.prefix(more.isEmpty ? limit + 1 : limit).map { String($0.prefix(400)) } + more
     }
 
     /// The highest impact of all changes.
@@ -120,6 +155,6 @@ public struct UpdatePlan: Sendable, Hashable {
         let impact = diff.impact(on: host.name)
         guard impact.interruptsHosts else { return nil }
         return "\(host.name) is the only control-plane host: the API server is down during its \(impact.rawValue)"
-            + (hosts.count == 1 ? ", and so are all workloads" : "")
+            + (hosts.count == 1 && impact >= .reboot ? ", and so are all workloads" : "")
     }
 }

@@ -1,4 +1,5 @@
 import HTML
+import Reports
 import WebUI
 
 /// Two texts side by side, with the changed words marked. Long runs of unchanged lines are folded, and a narrow

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Revisions
 import WebUI
 import YAML
 
@@ -26,36 +27,34 @@ struct ChangeBlock: Sendable, Hashable {
     let current: String
     let pending: String
 
+    /// The number of lines of the longer side.
+    var lineCount: Int { 1 + max(current.count(where: \.isNewline), pending.count(where: \.isNewline)) }
+
     /// Returns the blocks of a layer, the most disruptive first.
     static func all(of layer: PlanRecord.Layer) -> [ChangeBlock] {
-        blocks(of: layer.changes.sorted { $0.impact > $1.impact }.flatMap(differences(of:)))
+        blocks(of: layer.changes.sorted { $0.impact > $1.impact }.map(difference(of:)))
     }
 
     static func all(of variables: [PlanRecord.Variable]) -> [ChangeBlock] {
         blocks(of: variables.map { Difference(heading: Heading(), path: $0.name, from: $0.from, to: $0.to) })
     }
 
-    /// The change of an object has the fields that differ, by path, on both sides.
-    private static func differences(of change: PlanRecord.Change) -> [Difference] {
-        var heading = Heading(impact: change.impact, reason: change.ruleText)
-        let isObject = change.path.hasPrefix("manifests/")
-        let path = isObject ? String(change.path.dropFirst("manifests/".count)) : change.path
-        guard isObject, let from = change.from?.objectValue, let to = change.to?.objectValue else {
-            return [Difference(heading: heading, path: path, from: change.from, to: change.to)]
-        }
-        heading.subject = path
-        let fields = Set(from.keys + to.keys).sorted()
-        return fields.map { Difference(heading: heading, path: $0, from: from[$0], to: to[$0]) }
+    private static func difference(of change: PlanRecord.Change) -> Difference {
+        let heading = Heading(impact: change.impact, reason: change.ruleText)
+        let path = ObjectDiff(change)?.title ?? String(change.path.trimmingPrefix("manifests/"))
+        return Difference(heading: heading, path: path, from: change.from, to: change.to)
     }
 
     private static func blocks(of differences: [Difference]) -> [ChangeBlock] {
         var order: [Heading] = []
         var lines: [Heading: [(current: String?, pending: String?, path: String?)]] = [:]
         for difference in differences {
-            let (current, pending) = (difference.from.map(text(of:)), difference.to.map(text(of:)))
+            var (current, pending) = (difference.from.map(text(of:)), difference.to.map(text(of:)))
+            // Both sides of a secret value are masked.
+            if current == pending { pending? += " (changed)" }
             let isLong = [current, pending].contains { $0?.contains(where: \.isNewline) == true }
             var heading = difference.heading
-            if isLong { heading.subject += (heading.subject.isEmpty ? "" : ", ") + difference.path }
+            if isLong { heading.subject = difference.path }
             if lines[heading] == nil { order.append(heading) }
             lines[heading, default: []].append((current, pending, isLong ? nil : difference.path))
         }
@@ -77,6 +76,9 @@ struct ChangeBlock: Sendable, Hashable {
         if let text = value.stringValue, text.contains(where: \.isNewline) { return text }
         // YAML quotes a string that looks like a number, so a change of the type alone is visible too.
         let text = value.yamlText
-        return text.hasSuffix("\n") ? String(text.dropLast()) : text
+        let lines = text.hasSuffix("\n") ? String(text.dropLast()) : text
+        // After its path, a single line of a list or a mapping would read as something else.
+        let isCollection = value.arrayValue != nil || value.objectValue != nil
+        return isCollection && !lines.contains(where: \.isNewline) ? value.encodedText : lines
     }
 }

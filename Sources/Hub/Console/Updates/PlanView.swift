@@ -38,6 +38,8 @@ struct PlanView {
             HTML.paragraph(effect)
             if let window { HTML.paragraph("When: \(window).") }
             HTML(notices)
+            Self.notice("Look closely", listing: plan.highlights, .warning)
+            Self.notice("Pods that restart", listing: plan.restarts, .neutral)
             HTML.detail(checks ?? "")
         }
     }
@@ -53,6 +55,13 @@ struct PlanView {
     private var settings: HTML {
         let blocks = ChangeBlock.all(of: PlanRecord.Layer { $0.changes = plan.settings })
         return plan.settings.isEmpty ? HTML() : HTML.card("Settings") { HTML(blocks.map(Self.diff(of:))) }
+    }
+
+    private static func notice(_ title: String, listing sentences: [String], _ tone: Tone) -> HTML {
+        guard !sentences.isEmpty else { return HTML() }
+        return HTML.notice("", tone, title: title) {
+            HTML("ul") { HTML(sentences.map { text in HTML("li") { text } }) }
+        }
     }
 
     static func notice(of finding: Finding) -> HTML {
@@ -80,9 +89,16 @@ struct PlanView {
             heading.impact?.badge ?? HTML(), heading.subject.isEmpty ? HTML() : HTML.code(heading.subject),
             heading.reason.isEmpty ? HTML() : HTML.muted(heading.reason),
         ])
+        let diff = DiffView(from: block.current, to: block.pending, oldTitle: "Current", newTitle: "Pending").html
+        // Of an object that is on one side only, no line is folded as unchanged.
+        let lines = block.current.isEmpty || block.pending.isEmpty ? block.lineCount : 0
         return HTML("figure", .class("plan-change")) {
             if !caption.isEmpty { HTML("figcaption") { caption } }
-            DiffView(from: block.current, to: block.pending, oldTitle: "Current", newTitle: "Pending").html
+            if lines > 80 {
+                HTML("details") { HTML([HTML("summary", .class("diff-fold")) { "\(lines) lines" }, diff]) }
+            } else {
+                diff
+            }
         }
     }
 

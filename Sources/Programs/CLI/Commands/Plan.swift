@@ -48,11 +48,15 @@ struct Plan: TerminalCommand {
     @Flag(help: "Rehearse the change on a simulated cluster, and show a forecast.")
     var rehearse = false
 
+    @Flag(help: "Show each new, changed and removed object in full, without folding its long parts.")
+    var full = false
+
     func run(in context: CommandContext) async throws -> Int32 {
         let manifests = files.isEmpty ? [] : try await context.manifests(files)
         return try await context.connected(options) { connection in
-            let request = ChangeRequest(
+            var request = ChangeRequest(
                 manifests: manifests, cluster: cluster, savedFor: out == nil ? nil : connection.server)
+            request.isFull = full
             let plan = try await connection.planning.plan(
                 request, in: connection.namespace, rehearse: rehearse ? rehearsal(context) : nil)
             plan.notes.forEach(context.progress.event)

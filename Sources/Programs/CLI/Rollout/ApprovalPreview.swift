@@ -13,14 +13,18 @@ struct ApprovalPreview: Sendable {
     var lines: [String] {
         let plan = update.plan
         let layers = plan.layers.flatMap { layer -> [String] in
-            let changes = layer.changes.map { "    \($0.path): \($0.impact.rawValue), rule \($0.ruleID)" }
+            let changes = layer.changes.flatMap { change in
+                ObjectDiff(change)?.lines(titled: change.path, isFolded: true)
+                    ?? ["    \(change.path): \(change.impact.rawValue), rule \(change.ruleID)"]
+            }
             return ["  \(layer.name): \(layer.change) (\(layer.impact.rawValue))"] + changes
         }
         let hosts = update.plan.hosts.map(\.name).joined(separator: ", ")
         let title =
             "\(update.name): \(update.plan.impact.rawValue)" + (hosts.isEmpty ? "" : "; hosts in order: \(hosts)")
         let settings = plan.settings.map { "  \($0.path): \($0.impact.rawValue), rule \($0.ruleID)" }
-        return [title] + layers + settings + sentences("cannot be undone", plan.irreversible)
+        return [title] + layers + settings + sentences("restarts", plan.restarts)
+            + sentences("look closely", plan.highlights) + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))
             + sentences("when", [ignoresWindows ? nil : preflight?.window?.text].compactMap(\.self))
             + sentences("fallback", [preflight?.fallback].compactMap(\.self))

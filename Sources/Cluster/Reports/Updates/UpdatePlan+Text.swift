@@ -1,11 +1,18 @@
 import CorbelAPI
+public import Revisions
 
 extension UpdatePlan {
+    /// The number of lines of a layer after which its further objects are only named.
+    private static let layerLineLimit = 1000
+
     /// The human-readable plan, as `corbel plan` prints it: lines without colours, each ending with a line break.
     public var text: String {
-        let sections =
-            [header, layerLines, settingLines, variableLines, hostLines, list("Warnings", warnings.map(\.message))]
-            + [list("Cannot be undone", irreversible), list("Downtime", downtime.map { [$0] } ?? [])]
+        let sections = [
+            header, layerLines, createdLines, settingLines, variableLines, hostLines,
+            list("Pods that restart", restarts),
+            list("Look closely", highlights), list("Warnings", warnings.map(\.message)),
+            list("Cannot be undone", irreversible), list("Downtime", downtime.map { [$0] } ?? []),
+        ]
         return sections.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") }.joined(separator: "\n\n") + "\n"
     }
 
@@ -33,19 +40,16 @@ extension UpdatePlan {
         }
     }
 
-    /// The objects that come or go with their layer have one line each, without a rule.
+    /// The layers of a new cluster have one line for each kind of object, without a rule.
     private func changeLines(_ layer: PlanRecord.Layer) -> [String] {
-        guard layer.change != .changed else { return layer.changes.flatMap(lines) }
-        let (rules, limit) = ([FixedRule.manifest.id, FixedRule.objectDeleted.id], 200)
-        let isListed = { (change: PlanRecord.Change) in
-            change.path.hasPrefix("manifests/") && rules.contains(change.ruleID) && change.from?.objectValue == nil
+        let counts = layer.changes.filter { $0.path.hasPrefix("manifests/") && $0.to?.intValue != nil }
+        var shown: [String] = []
+        for change in layer.changes where !counts.contains(change) {
+            let isLeftOut = isFolded && shown.count > Self.layerLineLimit && ObjectDiff(change) != nil
+            let sign = change.from == nil ? "+" : change.to == nil ? "-" : "~"
+            shown += isLeftOut ? ["    \(sign) \(change.path) (`corbel plan --full` shows it)"] : lines(change)
         }
-        let objects = layer.changes.filter(isListed).map { change -> String in
-            let count = change.to?.intValue.map { ": \($0)" } ?? ""
-            return "    \(change.to == nil ? "-" : "+") \(change.path.dropFirst("manifests/".count))\(count)"
-        }
-        let more = objects.count > limit ? ["    and \(objects.count - limit) more objects"] : []
-        return layer.changes.filter { !isListed($0) }.flatMap(lines) + Array(objects.prefix(limit)) + more
+        return shown + counts.map { "    + \($0.path.dropFirst("manifests/".count)): \($0.to?.intValue ?? 0)" }
     }
 
     private func sign(_ kind: PlanRecord.Layer.Kind) -> String {
@@ -64,14 +68,14 @@ extension UpdatePlan {
             + ["        \(change.impact.rawValue), \(scope); rule \(change.ruleID) (\(change.ruleText))"]
     }
 
-    /// An object has a line for each of its first fields that change.
     private func differenceLines(_ change: PlanRecord.Change) -> [String] {
-        guard change.path.hasPrefix("manifests/"), let from = change.from?.objectValue, let to = change.to?.objectValue
-        else { return ["    \(change.path): \(display(change.from)) -> \(display(change.to))"] }
-        let (paths, limit) = (Set(from.keys + to.keys).sorted(), 10)
-        let more = paths.count > limit ? ["        and \(paths.count - limit) more fields"] : []
-        return ["    \(change.path):"]
-            + paths.prefix(limit).map { "        \($0): \(display(from[$0])) -> \(display(to[$0]))" } + more
+        ObjectDiff(change)?.lines(titled: change.path, isFolded: isFolded)
+            ?? ["    \(change.path): \(display(change.from)) -> \(display(change.to))"]
+    }
+
+    private var createdLines: [String] {
+        let objects = isFolded ? [] : createdObjects.flatMap(differenceLines)
+        return objects.isEmpty ? [] : ["Objects of the layers:"] + objects
     }
 
     private var settingLines: [String] {
@@ -84,7 +88,8 @@ extension UpdatePlan {
 
     private var hostLines: [String] {
         guard hasChanges, !hosts.isEmpty else { return [] }
-        return ["Hosts, in order:"]
+        let pools = Set(hosts.filter { $0.role == .worker }.map(\.pool))
+        return [pools.count > 1 ? "Hosts, in order (the pools of workers proceed side by side):" : "Hosts, in order:"]
             + hosts.enumerated().map { index, host in
                 "    \(index + 1). \(host.name) (\(host.role.rawValue), pool \(host.pool)): \(host.impact.rawValue)"
             }

@@ -1,10 +1,10 @@
 /// A comparison of two sequences, such as the lines of two texts or the words of two lines, in bounded time.
-struct SequenceDiff<Element: Hashable> {
+public struct SequenceDiff<Element: Hashable> {
     /// Consecutive elements that are either the same in both sequences, or replaced.
-    struct Run: Equatable {
-        var old: Range<Int>
-        var new: Range<Int>
-        var isChanged: Bool
+    public struct Run: Equatable {
+        public var old: Range<Int>
+        public var new: Range<Int>
+        public var isChanged: Bool
     }
 
     /// The most elements that are compared exactly, which takes quadratic time at worst.
@@ -12,12 +12,12 @@ struct SequenceDiff<Element: Hashable> {
     /// How often longer sequences are split. What is still too long then counts as replaced.
     private static var depthLimit: Int { 10 }
 
-    let old: [Element]
-    let new: [Element]
+    public let old: [Element]
+    public let new: [Element]
     /// Covers both sequences. Changed and unchanged runs alternate.
-    private(set) var runs: [Run] = []
+    public private(set) var runs: [Run] = []
 
-    init(from old: [Element], to new: [Element]) {
+    public init(from old: [Element], to new: [Element]) {
         self.old = old
         self.new = new
         compare(old[...], new[...], depth: 0)
