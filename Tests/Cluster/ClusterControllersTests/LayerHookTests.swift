@@ -41,6 +41,16 @@ import Testing
         return site.server.log.filter { !$0.contains("edge-layer-") }
     }
 
+    @Test("A hook that hangs counts as failed after the timeout, and is left running")
+    func timesOut() {
+        var site = site([job("migrate", "pre-install")])
+        site.run(minutes: 8)
+        #expect(site.waits.first?.hasSuffix("has not finished") == true)
+        site.run(minutes: 5)
+        #expect(site.waits.first?.contains("has failed: it has not finished within 10m") == true)
+        #expect(site.server.snapshot.list(Self.jobs).count == 1)
+    }
+
     /// Returns a site that is about to install the layer `web` with these manifests.
     private func site(_ manifests: [JSONValue]) -> LayeredSite {
         var site = LayeredSite([])

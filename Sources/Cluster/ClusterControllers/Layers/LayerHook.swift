@@ -17,9 +17,16 @@ struct LayerHook {
         case due
         /// The object of an earlier run has to be deleted first.
         case outdated(Unstructured)
-        case running
+        /// With the time until it counts as failed, unless the object has a deadline of its own.
+        case running(remaining: Duration?)
         case failed(String)
         case finished
+    }
+
+    /// What decides whether a hook has taken too long.
+    struct Clock {
+        var now: Timestamp
+        var timeout: Duration
     }
 
     let manifest: LayerManifest
@@ -53,13 +60,21 @@ struct LayerHook {
         return object
     }
 
-    func state(in run: String, _ snapshot: Snapshot) -> State {
+    func state(in run: String, _ snapshot: Snapshot, _ clock: Clock) -> State {
         guard let live = snapshot.object(appliedAs: key) else { return .due }
         guard live.annotation(Self.runAnnotation) == run, !live.isDeleting else {
             let isReplaced = isAwaited || deletePolicies.contains("before-hook-creation") && mayBeDeleted
             return isReplaced || live.isDeleting ? .outdated(live) : .due
         }
-        return live.annotation(Self.skipAnnotation) == "true" ? .finished : Self.result(of: live, snapshot)
+        if live.annotation(Self.skipAnnotation) == "true" { return .finished }
+        let result = Self.result(of: live, snapshot)
+        let hasDeadline = live.spec["activeDeadlineSeconds"] != nil && live.status["startTime"] != nil
+        guard case .running = result, !hasDeadline, let start = live.creationTimestamp
+        else { return result }
+        // As with Helm, the hook is not stopped: an interrupted migration may do more harm than a late one.
+        let remaining = start.nextCheck(of: clock.timeout, now: clock.now)
+        return remaining.map { .running(remaining: $0) }
+            ?? .failed("it has not finished within \(clock.timeout.goNotation) (spec.update.layerTimeout)")
     }
 
     /// Returns the live object if a delete policy removes it once all hooks of the run have finished.
@@ -97,13 +112,13 @@ struct LayerHook {
             if let failure = conditions.first(where: { $0.type.rawValue == "Failed" }) {
                 return .failed(failure.message)
             }
-            return conditions.contains { $0.type.rawValue == "Complete" } ? .finished : .running
+            return conditions.contains { $0.type.rawValue == "Complete" } ? .finished : .running(remaining: nil)
         case Pod.groupKind:
             let phase = live.status["phase"]?.stringValue
             if phase == "Failed" { return .failed(live.status["reason"]?.stringValue ?? "a container has failed") }
-            return phase == "Succeeded" ? .finished : .running
+            return phase == "Succeeded" ? .finished : .running(remaining: nil)
         case CustomResourceDefinition.groupKind:
-            return LayerReadiness.blocker(of: live, in: snapshot) == nil ? .finished : .running
+            return LayerReadiness.blocker(of: live, in: snapshot) == nil ? .finished : .running(remaining: nil)
         default: return .finished
         }
     }

@@ -93,6 +93,7 @@ struct LayerInstallation {
         switch state {
         case .due: apply(hook.object(for: run), of: hook.manifest)
         case .outdated(let live): decision.delete(live)
+        case .running(let remaining?): decision.requeue(after: remaining)
         case .running, .failed, .finished: break
         }
     }

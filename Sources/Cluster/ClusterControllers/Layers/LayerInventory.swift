@@ -16,6 +16,8 @@ struct LayerInventory: Hashable {
         var correction: DriftCorrection?
         /// The hash of the configuration that its pods read when it was installed.
         var configuration: String?
+        /// The hash of the data that was last applied, if the object is a ConfigMap or a Secret.
+        var dataHash: String?
     }
 
     static let layerLabel = "corbel.dev/layer"
@@ -39,6 +41,12 @@ struct LayerInventory: Hashable {
         let text = data["objects"] ?? "[]"
         let list = (try? JSONValue(parsing: text))?.arrayValue ?? []
         entries = Dictionary(list.map(Self.entry), uniquingKeysWith: { $1 })
+    }
+
+    /// Returns the inventory in a ConfigMap, from the index if that has parsed it.
+    static func stored(in map: ConfigMap, _ snapshot: Snapshot) -> LayerInventory {
+        let known = (snapshot.index as? LayerIndex)?.layers[map.label(layerLabel) ?? ""]
+        return known.flatMap { $0.map == map ? $0.inventory : nil } ?? LayerInventory(map)
     }
 
     /// Returns the inventories of all layers of a cluster.
@@ -70,6 +78,7 @@ struct LayerInventory: Hashable {
             kind, namespace: json["namespace"]?.stringValue ?? "", name: json["name"]?.stringValue ?? "")
         var entry = Entry(digest: json["digest"]?.stringValue ?? "")
         entry.configuration = json["configuration"]?.stringValue
+        entry.dataHash = json["data"]?.stringValue
         if let version = json["corrected"]?.stringValue ?? json["corrected"]?.intValue.map(String.init) {
             entry.correction = DriftCorrection(
                 version: version, count: json["corrections"]?.intValue ?? 0,
@@ -85,6 +94,7 @@ struct LayerInventory: Hashable {
         ]
         if !key.namespace.isEmpty { json["namespace"] = .string(key.namespace) }
         json["configuration"] = entry.configuration.map { .string($0) }
+        json["data"] = entry.dataHash.map { .string($0) }
         if let correction = entry.correction {
             json["corrected"] = .string(correction.version)
             json["correctedAt"] = correction.at.map { .string($0.rfc3339) }

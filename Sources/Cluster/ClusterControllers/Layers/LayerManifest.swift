@@ -15,8 +15,10 @@ struct LayerManifest {
     let secrets: [String]
     /// The placeholders whose values are missing.
     let missingSecrets: [String]
-    /// The hash of the configuration that its pods are to read.
-    var configuration: String?
+    /// The hash of its data, if it is a ConfigMap or a Secret.
+    let dataHash: String?
+    /// The ConfigMaps and Secrets that its pods read.
+    let sources: [ObjectKey]
 
     init(_ manifest: Unstructured, layer: String, values: [String: String]) {
         let names = SecretPlaceholder.variables(in: manifest.json)
@@ -29,6 +31,8 @@ struct LayerManifest {
         key = object.key
         place = LayerPlan.place(of: key.kind)
         digest = Self.digest(of: masked.json.encoded)
+        dataHash = PodConfiguration.dataHash(of: masked)
+        sources = PodConfiguration.sources(of: masked)
         secrets = names.compactMap { values[$0] }
         missingSecrets = names.filter { values[$0] == nil }
     }

@@ -13,6 +13,8 @@ struct LayerManifests {
     let digest: String
     /// The placeholders whose values are missing.
     let missingSecrets: [String]
+    /// The hash of the data of each ConfigMap and Secret.
+    let dataHashes: [ObjectKey: String]
     private let keys: Set<ObjectKey>
     /// The keys without their namespaces.
     private let names: Set<ObjectKey>
@@ -27,15 +29,14 @@ struct LayerManifests {
         // The sort is stable.
         let all = manifests.map { LayerManifest($0, layer: name, values: values) }
             .sorted { $0.place < $1.place }
-        var objects = all.filter { $0.object.hookEvents.isEmpty }
-        let configuration = PodConfiguration(of: objects.map(\.masked))
-        for index in objects.indices { objects[index].configuration = configuration.hash(for: objects[index].masked) }
+        let objects = all.filter { $0.object.hookEvents.isEmpty }
         let hooks = all.compactMap(LayerHook.init).sorted { ($0.weight, $0.key.name) < ($1.weight, $1.key.name) }
         let used = objects + hooks.map(\.manifest)
         self.objects = objects
         self.hooks = hooks
         digest = LayerManifest.digest(of: used.flatMap { Array($0.digest.utf8) })
         missingSecrets = Set(used.flatMap(\.missingSecrets)).sorted()
+        dataHashes = objects.reduce(into: [:]) { $0[$1.key] = $1.dataHash }
         keys = Set(used.map(\.key))
         names = Set(used.map { ObjectKey($0.key.kind, name: $0.key.name) })
         namespaces = Set(used.map(\.key.namespace))

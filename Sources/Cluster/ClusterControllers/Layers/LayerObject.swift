@@ -30,22 +30,27 @@ struct LayerObject {
     let live: Unstructured?
     /// The hash of the configuration that its pods read when it was installed.
     let configuration: String?
+    /// The hash of the configuration that its pods are to read.
+    private let wantedConfiguration: String?
     private(set) var state = State.unknown
     private(set) var comparison: Comparison?
     /// The error from the last attempt to apply the object, if any.
     private(set) var refusal: RefusedWrite?
     private let entry: LayerInventory.Entry
 
-    /// - Parameter known: An earlier comparison, which is used if it still applies.
+    /// - Parameters:
+    ///   - known: An earlier comparison, which is used if it still applies.
+    ///   - dataHash: Returns the hash of a ConfigMap or a Secret, if any layer has it.
     init(
         _ source: LayerManifest, _ entry: LayerInventory.Entry, _ known: Comparison?, in snapshot: Snapshot,
-        now: Timestamp
+        now: Timestamp, dataHash: (ObjectKey) -> String?
     ) {
         self.source = source
         self.entry = entry
-        let configuration = entry.configuration ?? source.configuration
-        self.configuration = configuration
-        digest = source.digest + (source.configuration == configuration ? "" : source.configuration ?? "")
+        let hash = PodConfiguration.hash(of: source.sources, data: dataHash)
+        wantedConfiguration = hash
+        configuration = entry.configuration ?? hash
+        digest = source.digest + (hash == configuration ? "" : hash ?? "")
         live = snapshot.object(appliedAs: source.key)
         if snapshot.unlistedKinds.contains(key.kind) { return }
         if let live, entry.digest == digest {
@@ -66,7 +71,7 @@ struct LayerObject {
     /// that has changed.
     var manifest: Unstructured {
         var manifest = source.object
-        if let hash = source.configuration, hash != configuration {
+        if let hash = wantedConfiguration, hash != configuration {
             manifest.json["spec", "template", "metadata", "annotations", PodConfiguration.annotation] = .string(hash)
         }
         guard let live else { return manifest }
@@ -106,6 +111,7 @@ struct LayerObject {
     var recorded: LayerInventory.Entry {
         var recorded = entry
         recorded.configuration = configuration
+        if state == .inSync { recorded.dataHash = source.dataHash }
         // Nobody has changed the object since the last correction, so the difference is the API server's normalisation.
         if let correction = entry.correction, correction.count > 0, correction.version == version {
             recorded.correction?.count = 0
@@ -115,7 +121,7 @@ struct LayerObject {
 
     /// Returns the inventory entry once the object is applied.
     func applied(now: Timestamp) -> LayerInventory.Entry {
-        var applied = LayerInventory.Entry(digest: digest, configuration: configuration)
+        var applied = LayerInventory.Entry(digest: digest, configuration: configuration, dataHash: source.dataHash)
         guard live != nil || state == .drifted else { return applied }
         var correction = DriftCorrection(version: version ?? "")
         if state == .drifted {

@@ -16,6 +16,7 @@ extension LayerPlan {
         let inventory: LayerInventory
         let map: ConfigMap?
         let snapshot: Snapshot
+        private let hookClock: LayerHook.Clock
         /// The keys of the inventory that the manifests no longer have.
         private let dropped: [ObjectKey]
         /// Live objects that the layer has applied and no longer contains, by their keys in the inventory, except those
@@ -34,15 +35,16 @@ extension LayerPlan {
         /// Set while the first installation of the layer waits for nodes.
         var awaitedNodes: AwaitedNodes?
 
-        /// - Parameter revision: The revision with the layer; `nil` if it has been removed.
+        /// - Parameters:
+        ///   - revision: The revision with the layer; `nil` if it has been removed.
+        ///   - inventories: Those of all layers.
         init(
-            _ name: String, in revision: ClusterRevision?, _ map: ConfigMap?, _ scope: ClusterScope, _ now: Timestamp
+            _ name: String, in revision: ClusterRevision?, _ map: ConfigMap?, among inventories: [LayerInventory],
+            _ scope: ClusterScope, _ now: Timestamp
         ) {
             let snapshot = scope.snapshot
             let known = (snapshot.index as? LayerIndex)?.layers[name]
-            let inventory =
-                known.flatMap { $0.map == map ? $0.inventory : nil } ?? map.map { LayerInventory($0) }
-                ?? LayerInventory(layer: name)
+            let inventory = inventories.first { $0.layer == name } ?? LayerInventory(layer: name)
             let source: ClusterRevision? = revision ?? inventory.revisionOfDeleteHooks.flatMap { scope.find($0) }
             let layer = source?.layers.first { $0.name == name }
             var manifests = LayerManifests.empty
@@ -55,7 +57,11 @@ extension LayerPlan {
             let objects = (revision == nil ? [] : manifests.objects).map { manifest in
                 LayerObject(
                     manifest, inventory.entries[manifest.key] ?? .init(), known?.comparisons[manifest.key],
-                    in: snapshot, now: now)
+                    in: snapshot, now: now
+                ) { key in
+                    // The data of another layer counts once it is applied, so that the new pods read it.
+                    manifests.dataHashes[key] ?? inventories.lazy.compactMap { $0.entries[key]?.dataHash }.first
+                }
             }
             let wanted = Set(objects.map(\.key))
             self.name = name
@@ -66,6 +72,7 @@ extension LayerPlan {
             self.inventory = inventory
             self.map = map
             self.snapshot = snapshot
+            hookClock = LayerHook.Clock(now: now, timeout: scope.updatePolicy.layerTimeout)
             dropped = inventory.entries.keys.filter { !wanted.contains($0) }.sorted { left, right in
                 (LayerPlan.place(of: right.kind), right) < (LayerPlan.place(of: left.kind), left)
             }
@@ -161,7 +168,7 @@ extension LayerPlan {
 
         var nextHook: (hook: LayerHook, state: LayerHook.State)? {
             guard let operation, let hook = hooks.dropFirst(operation.finishedHooks).first else { return nil }
-            return (hook, hook.state(in: operation.run, snapshot))
+            return (hook, hook.state(in: operation.run, snapshot, hookClock))
         }
 
         /// The objects of the current phase's hooks that are deleted at its end.

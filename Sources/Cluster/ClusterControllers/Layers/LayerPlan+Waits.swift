@@ -48,6 +48,14 @@ extension LayerPlan.Layer {
         }
     }
 
+    /// The wait for the first APIService, Job or custom resource that reports a problem. Only updates heed it.
+    var complaint: Wait? {
+        objects.lazy.compactMap { object in
+            object.live.flatMap { LayerReadiness.isExempt($0) ? nil : LayerReadiness.complaint(of: $0) }
+                .map { wait(forReadinessOf: object.key, blocker: $0) }
+        }.first
+    }
+
     /// Returns the wait for the first list of one of these objects' kinds, if one is outstanding.
     func unlistedWait(among keys: @autoclosure () -> [ObjectKey]) -> Wait? {
         guard !snapshot.unlistedKinds.isEmpty,

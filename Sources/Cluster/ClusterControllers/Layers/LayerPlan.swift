@@ -10,17 +10,18 @@ struct LayerPlan {
 
     init(_ scope: ClusterScope, _ revision: ClusterRevision, now: Timestamp) {
         let maps = LayerInventory.maps(of: scope)
+        let inventories = maps.map { LayerInventory.stored(in: $0, scope.snapshot) }
         let wanted = revision.layers
         layers = wanted.map { layer in
-            Layer(
-                layer.name, in: revision, maps.first { $0.label(LayerInventory.layerLabel) == layer.name }, scope, now)
+            let map = maps.first { $0.label(LayerInventory.layerLabel) == layer.name }
+            return Layer(layer.name, in: revision, map, among: inventories, scope, now)
         }
         let names = Set(wanted.map(\.name))
         // An inventory is created when the installation of its layer begins.
         removed = maps.filter { !names.contains($0.label(LayerInventory.layerLabel) ?? "") }.sorted { left, right in
             (right.creationTimestamp?.microseconds ?? 0, right.name)
                 < (left.creationTimestamp?.microseconds ?? 0, left.name)
-        }.map { Layer($0.label(LayerInventory.layerLabel) ?? "", in: nil, $0, scope, now) }
+        }.map { Layer($0.label(LayerInventory.layerLabel) ?? "", in: nil, $0, among: inventories, scope, now) }
         // Nodes need the layers up to the pod network to become ready. Once a later one is installed, none waits.
         let later = wanted.indices.filter { wanted[$0].type > .cni && !layers[$0].isEmpty }
         if let first = later.first, later.allSatisfy({ layers[$0].map == nil }), scope.updates.isEmpty {

@@ -1,12 +1,17 @@
 import ControlLoop
 import CorbelAPI
+import Revisions
 
 /// Determines from its status whether an object of a layer is ready, as `kubectl rollout status` does. Unlike there,
 /// unschedulable pods and pods on unreachable nodes do not block.
 enum LayerReadiness {
+    /// Whether a user has declared that nothing waits for the object.
+    static func isExempt(_ object: Unstructured) -> Bool { object.annotation("corbel.dev/skip-readiness") == "true" }
+
     /// Returns why `object` is not ready, as the end of a sentence; `nil` if it is ready.
     static func blocker(of object: Unstructured, in snapshot: Snapshot) -> String? {
-        switch (object.groupKind.group, object.groupKind.kind) {
+        if isExempt(object) { return nil }
+        return switch (object.groupKind.group, object.groupKind.kind) {
         case (APIGroup.apps, "Deployment"): stale(object) ?? deployment(object)
         case (APIGroup.apps, "StatefulSet"): stale(object) ?? statefulSet(object)
         case (APIGroup.apps, "DaemonSet"): stale(object) ?? daemonSet(object, in: snapshot)
@@ -16,6 +21,32 @@ enum LayerReadiness {
             object.json["status", "phase"]?.stringValue == "Terminating" ? "it is being deleted" : nil
         default: nil
         }
+    }
+
+    /// Returns what an object reports about itself that holds up an update, but not the layers above it: one of those
+    /// may have what the object lacks. `nil` if it reports nothing of the kind.
+    static func complaint(of object: Unstructured) -> String? {
+        if object.groupKind == LayerPlan.job {
+            let ends = object.conditions.filter { $0.status == .isTrue }
+            if let failure = ends.first(where: { $0.type.rawValue == "Failed" }) {
+                return "it has failed: \(failure.message)"
+            }
+            let isRetrying = count(object, "failed") > 0 && !ends.contains { $0.type.rawValue == "Complete" }
+            return isRetrying ? "a pod of it has failed" : nil
+        }
+        if object.hasKind(Pod.groupKind) { return Pod(object).phase == "Failed" ? "it has failed" : nil }
+        guard LayerPlan.place(of: object.groupKind) >= .customResource, !isStopped(object) else { return nil }
+        return object.conditions.first { [.ready, .available].contains($0.type) && $0.status != .isTrue }.map {
+            let cause = $0.message.isEmpty ? $0.reason.rawValue : $0.message
+            return "its condition \($0.type.rawValue) is \($0.status.rawValue)" + (cause.isEmpty ? "" : ": \(cause)")
+        }
+    }
+
+    /// Whether the object is not meant to be ready, such as a virtual machine that is turned off.
+    private static func isStopped(_ object: Unstructured) -> Bool {
+        let spec = object.spec
+        return spec["running"] == false || spec["suspend"] == true
+            || ["Halted", "Manual"].contains(spec["runStrategy"]?.stringValue ?? "")
     }
 
     /// Returns what blocks the deletion of `object`, as the end of a sentence; `nil` if nothing is reported.
@@ -53,7 +84,7 @@ enum LayerReadiness {
         let wanted = object.spec["replicas"]?.intValue ?? 1
         let kept = object.spec["updateStrategy", "rollingUpdate", "partition"]?.intValue ?? 0
         let updated = count(object, "updatedReplicas")
-        if !usesOnDelete(object), updated < wanted - kept {
+        if !object.usesOnDelete, updated < wanted - kept {
             return "\(updated) of \(wanted - kept) pods run the new version"
         }
         let ready = count(object, "readyReplicas")
@@ -62,7 +93,7 @@ enum LayerReadiness {
 
     private static func daemonSet(_ object: Unstructured, in snapshot: Snapshot) -> String? {
         let wanted = count(object, "desiredNumberScheduled")
-        let updated = usesOnDelete(object) ? wanted : count(object, "updatedNumberScheduled")
+        let updated = object.usesOnDelete ? wanted : count(object, "updatedNumberScheduled")
         let ready = count(object, "numberReady")
         if updated >= wanted, ready >= wanted { return nil }
         let unreachable = unreachablePods(of: object, in: snapshot)
@@ -81,11 +112,6 @@ enum LayerReadiness {
             }
             return snapshot.get(Node.self, name: name)?.isUnreachable == true
         }
-    }
-
-    /// Whether pods get the new version only when a user deletes the old ones.
-    private static func usesOnDelete(_ object: Unstructured) -> Bool {
-        object.spec["updateStrategy", "type"]?.stringValue == "OnDelete"
     }
 
     private static func count(_ object: Unstructured, _ field: String) -> Int { object.status[field]?.intValue ?? 0 }
