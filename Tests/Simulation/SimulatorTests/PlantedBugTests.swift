@@ -62,7 +62,7 @@ struct PlantedBugTests {
         #expect(invariants.isSuperset(of: expected), "\(invariants)")
     }
 
-    @Test("A leader that starts an update with the host that leads etcd is caught")
+    @Test("A leader that starts an update with the last host of the plan is caught")
     func detectsEtcdLeaderFirst() throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
@@ -78,7 +78,7 @@ struct PlantedBugTests {
         ]
         let script = try Script(parsing: "start running\nat 300s set os 2.0.0\nat 310s approve\n")
         let violations = Simulation(script, configuration: configuration).run().violations
-        #expect(violations.contains { $0.text.contains("which leads etcd") }, "\(violations)")
+        #expect(violations.contains { $0.text.contains("although the plan has") }, "\(violations)")
     }
 
     @Test("A leader that deletes pods instead of evicting them is caught")

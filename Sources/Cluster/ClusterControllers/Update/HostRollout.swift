@@ -157,6 +157,11 @@ struct HostRollout {
     /// unready later, although it is `settling` again.
     var isDisrupted: Bool { stage.isApplying || isCordoned }
 
+    /// Returns the hosts of the same pool that the plan puts before this one.
+    func predecessors(among hosts: [HostRollout]) -> [HostRollout] {
+        hosts.prefix { $0.host != host }.filter { $0.machine.pool == machine.pool && $0.impact.touchesHosts }
+    }
+
     /// Whether the agent has started the disruptive steps of its task.
     var hasStartedDisruption: Bool {
         switch taskStatus?.phase {

@@ -55,8 +55,8 @@ struct RolloutContext {
         return revision?.digest == target.digest
     }
 
-    /// The hosts in the order of the rollout. The current etcd leader comes last of the control plane, because
-    /// leadership may have moved since the plan was made.
+    /// The hosts in the approved order, even if etcd's leadership has moved since the plan was made. Hosts that have
+    /// joined since then follow the others of their role.
     var hosts: [HostRollout] {
         let planned = Dictionary(
             update.plan.hosts.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
@@ -70,7 +70,11 @@ struct RolloutContext {
                 isDatastoreLeader: $0.datastoreMember?.isLeader ?? false)
         }
         let byName = Dictionary(machines.map { ($0.hostName, $0) }, uniquingKeysWith: { first, _ in first })
-        return rolloutOrder(known, pools: scope.pools.map(\.name)).compactMap { host in
+        let positions = Dictionary(update.plan.hosts.enumerated().map { ($1.name, $0) }) { first, _ in first }
+        func rank(_ host: PlannedHost) -> (Int, Int) { (host.role == .worker ? 1 : 0, positions[host.name] ?? .max) }
+        // The sort is stable.
+        let ordered = rolloutOrder(known, pools: scope.pools.map(\.name)).sorted { rank($0) < rank($1) }
+        return ordered.compactMap { host in
             byName[host.name].map { HostRollout($0, impact: impact(on: $0, planned[host.name]), rollout: self) }
         }
     }

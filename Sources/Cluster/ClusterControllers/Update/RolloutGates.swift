@@ -23,13 +23,14 @@ struct RolloutGates {
     func wait(before host: HostRollout) -> Wait? {
         if host.needsRepair(by: context.update) { return order(of: host).wait }
         return order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait ?? probes(before: host)
-            ?? context.missingContent ?? skew(of: host) ?? images(before: host) ?? content ?? systemPods(before: host)
+            ?? turn(of: host) ?? context.missingContent ?? skew(of: host) ?? images(before: host) ?? content
+            ?? systemPods(before: host)
     }
 
     /// The control plane goes first, one host at a time, and workers wait until all of it is done.
     ///
-    /// A control-plane host that has started continues, because the order depends on etcd's leader, which may move. An
-    /// unhealthy one goes first, because it blocks all others, and the update may be the only way to repair it.
+    /// A control-plane host that has started continues. An unhealthy one goes first, because it blocks all others, and
+    /// the update may be the only way to repair it.
     private func order(of host: HostRollout) -> Verdict {
         let controlPlane = hosts.filter { $0.machine.role == .controlPlane }
         var ahead = controlPlane.filter { $0.stage != .done }
@@ -44,6 +45,19 @@ struct RolloutGates {
             on: first.machine.key, since: first.taskStatus?.since,
             unblockedBy: "\(first.host) has finished, its node is ready and its etcd member is healthy")
         return ahead.allSatisfy(\.isDisrupted) ? .deferred(wait) : .blocked(wait)
+    }
+
+    /// A worker waits for an earlier one of its pool that is still preparing, unless that one could not go down anyway.
+    private func turn(of host: HostRollout) -> Wait? {
+        guard host.machine.role == .worker, host.stage == .prepared, host.node?.isReady == true else { return nil }
+        let earlier = host.predecessors(among: hosts).first { other in
+            other.stage == .preparing && other.absence == nil && budget(for: other).wait == nil
+        }
+        return earlier.map {
+            Wait(
+                .waitingForHost, "\(host.host) is updated after \($0.host), which is \($0.phase.rawValue)",
+                on: $0.machine.key, since: $0.taskStatus?.since, unblockedBy: "\($0.host) has started")
+        }
     }
 
     /// Downtime that the plan names has to be approved, even if more hosts have joined since.

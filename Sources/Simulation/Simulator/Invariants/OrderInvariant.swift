@@ -2,21 +2,15 @@ import ClusterControllers
 import ControlLoop
 import CorbelAPI
 
-/// An update reaches the control plane first, one host at a time and etcd's leader last, and then the workers.
+/// An update reaches the control plane first, one host at a time and in the planned order, and then the workers.
 struct OrderInvariant: Invariant {
     let name = "hosts are updated in the promised order"
-    /// The host that leads each site's etcd, and since when.
-    private var leaders: [Int: (host: Int, since: Timestamp)] = [:]
 
     mutating func observe(_ observation: Observation, in world: SimulatedWorld) -> [String] {
         switch observation {
-        case .timePassed(let site):
-            guard let leader = world.sites[site].etcd.leader else { return [] }
-            if leaders[site]?.host != leader { leaders[site] = (leader, world.now) }
-            return []
         case .write(.update(let object), .site(let site), let author) where object.groupKind == HostMachine.groupKind:
             let machine = HostMachine(json: object.json)
-            return checkOrder(machine, at: site, author, world) + checkLeaderIsLast(machine, at: site, author, world)
+            return checkOrder(machine, at: site, author, world) + checkPlannedOrder(machine, at: site, author, world)
         default: return []
         }
     }
@@ -34,22 +28,26 @@ struct OrderInvariant: Invariant {
         return ahead.map { "\(author) lets \(machine.hostName) proceed before \($0.hostName) has finished" }
     }
 
-    /// Checks that etcd's leader comes last. Its first step is either to move the leadership or to proceed with the
-    /// update.
-    private func checkLeaderIsLast(
+    /// Checks the order within the control plane. A host's first step is either to move etcd's leadership or to
+    /// proceed with the update.
+    private func checkPlannedOrder(
         _ machine: HostMachine, at site: Int, _ author: String, _ world: SimulatedWorld
     ) -> [String] {
         guard let task = machine.task, let update = stored(machine, at: site, in: world)?.task,
             update.gate == .prepare, update.belongsToUpdate,
             task.type == .moveDatastoreLeader || task.id == update.id && task.gate == .proceed,
-            let leader = leaders[site], world.machines[leader.host].key == machine.key,
-            world.sites[site].etcd.leader == leader.host, world.now - leader.since >= PropagationDelay.maximum
+            machine.role == .controlPlane, machine.datastoreMember?.isHealthy != false,
+            let planned = world.sites[site].apiServer.snapshot.list(ClusterUpdate.self)
+                .first(where: { $0.issued(taskID: update.id) })?.plan.hosts.map(\.name),
+            planned.contains(machine.hostName)
         else { return [] }
-        // A host that is already being drained continues if it becomes the leader, and an unready host does not wait.
+        // A host that is already being drained continues, and an unready host does not wait.
         let node = world.sites[site].apiServer.get(Node.self, name: machine.hostName)
         guard node?.annotation(Annotation.cordonedBy) == nil, node?.isReady == true else { return [] }
-        return unfinished(update.id, besides: machine, at: site, in: world).map {
-            "\(author) starts with \(machine.hostName), which leads etcd, before \($0.hostName) has finished"
+        let earlier = planned.prefix { $0 != machine.hostName }
+        let passed = unfinished(update.id, besides: machine, at: site, in: world).map(\.hostName)
+        return passed.filter(earlier.contains).map {
+            "\(author) starts with \(machine.hostName), although the plan has \($0) first"
         }
     }
 
