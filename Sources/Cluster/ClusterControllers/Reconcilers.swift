@@ -29,6 +29,10 @@ public enum Reconcilers {
             let updates = scope.updates.filter(\.mayBeUnderWay)
             // The removal of a host first waits for a poll, which starts it.
             if !updates.isEmpty || snapshot.waits.contains(.probeFailed) { queries += ProbeGate(scope).queries }
+            for update in updates where update.layerRollout != nil {
+                guard let target: ClusterRevision = scope.find(update.toRevision) else { continue }
+                queries += LayerRollout(of: update, to: target, scope, now: Timestamp(seconds: 0)).queries
+            }
             let upcoming = updates.flatMap { UpdateVolumeSnapshots(before: $0, in: scope).sources }
             for source in (scope.revision?.snapshotSources ?? []) + upcoming {
                 queries += [source.claimsQuery, source.snapshotsQuery]

@@ -24,6 +24,8 @@ public enum ClusterValidation {
         let limits = [
             problem(of: fields.validateTimeout, in: policy, at: "spec.update", HostTask.validateTimeoutSeconds),
             problem(of: fields.validateLimit, in: policy, at: "spec.update", HostTask.validateLimitSeconds),
+            problem(of: fields.settleTime, in: policy, at: "spec.update", 0...3600),
+            problem(of: fields.layerTimeout, in: policy, at: "spec.update", 10...86_400),
             problem(of: fields.fallbackAfter, in: policy, at: "spec.update", 0...365 * 86_400),
         ]
         let windows = policy.windows.enumerated().map { index, window in

@@ -275,7 +275,7 @@ struct RehearsalTests {
         let scenario = FaultScenario.newPodsNotReady("till/till")
         #expect(rehearsal.scenarios.contains(scenario))
         let stuck = rehearsal.run(scenario)
-        guard case .waits(let cause, _) = stuck.ending else {
+        guard case .halts(let cause, _) = stuck.ending else {
             Issue.record("\(stuck.ending)")
             return
         }

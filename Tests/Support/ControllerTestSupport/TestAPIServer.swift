@@ -68,6 +68,10 @@ public struct TestAPIServer: Sendable {
     /// Sets the responses to the queries, as a poll does.
     mutating func poll(_ queries: Set<ObjectQuery>) {
         snapshot.polls = [:]
+        for query in queries {
+            guard let log = query.log else { continue }
+            snapshot.polls[query] = .success([Unstructured(json: ["log": .string("the log of \(log.container)\n")])])
+        }
         for query in queries where query.isList {
             let selector = try? LabelSelector(parsing: query.labelSelector)
             let all = snapshot.list(query.key.kind, namespace: query.key.namespace.isEmpty ? nil : query.key.namespace)

@@ -7,7 +7,8 @@ import Revisions
 ///     phase             event                                         next
 ///     PendingApproval   approved for exactly its revision             Progressing, once a maintenance window opens
 ///     PendingApproval   the spec changes                              Superseded (by the hub)
-///     Progressing       every host is done, every layer is ready      Completed
+///     Progressing       every host is done, the layers stay ready     Completed
+///     Progressing       the layers fail, see `LayerRollout`           Halted; with `revertLayers`, they roll back
 ///     Progressing       a host fails or rolls back, a drain times out Halted
 ///     Progressing       a host cannot run the Kubernetes version      Halted, before any host is disrupted
 ///     Progressing       spec.paused                                   Paused: hosts in progress finish, none starts
@@ -251,11 +252,23 @@ public struct ClusterUpdateReconciler: Reconciler {
         _ rollout: Rollout, _ context: RolloutContext, _ status: inout UpdateStatus, _ decision: inout Decision
     ) {
         let update = context.update
+        if update.layerRollout?.isReverted == true, let previous = context.scope.edgeCluster?.currentRevision,
+            let cluster = context.scope.cluster, cluster.annotation(Annotation.revision) == context.target.name
+        {
+            apply(layersOf: previous, to: cluster, &decision)
+        }
         if update.annotation(Annotation.retry).flatMap({ Int($0) }) == context.attempt + 1 {
             return status.retry(attempt: context.attempt + 1, now: context.now)
         }
         rollout.withdraw(tasks: false, &decision)
         decision.wait(haltWait(rollout, update, update.condition(.halted)?.message ?? "the rollout has halted"))
+    }
+
+    /// Makes the site apply the layers of a revision.
+    private func apply(layersOf revision: String, to cluster: Cluster, _ decision: inout Decision) {
+        var changed = cluster
+        changed.annotations[Annotation.revision] = revision
+        decision.update(changed, from: cluster)
     }
 
     private func joiningWait(_ machine: HostMachine, _ context: RolloutContext) -> Wait {
@@ -279,12 +292,21 @@ public struct ClusterUpdateReconciler: Reconciler {
         guard cluster.annotation(Annotation.revision) == context.target.name else {
             if let wait = RolloutGates(context: context, hosts: context.hosts).content { return decision.wait(wait) }
             if let wait = context.missingContent { return decision.wait(wait) }
-            var changed = cluster
-            changed.annotations[Annotation.revision] = context.target.name
-            return decision.update(changed, from: cluster)
+            return apply(layersOf: context.target.name, to: cluster, &decision)
         }
-        let layers = LayerPlan(context.scope, context.target, now: context.now)
-        if let wait = layers.waits.first { return decision.wait(wait) }
+        var layers = LayerRollout(of: context.update, to: context.target, context.scope, now: context.now)
+        let result = layers.judge()
+        status.record(layers.status)
+        switch result {
+        case .complete: break
+        case .waiting(let wait):
+            decision.requeue(after: LayerRollout.interval)
+            return decision.wait(wait)
+        case .failed(let message, let pod, let mayRevert):
+            let previous =
+                mayRevert && context.scope.updatePolicy.revertsLayers ? context.scope.edgeCluster?.currentRevision : nil
+            return status.haltForLayers(message, pod, revertingTo: previous, now: context.now)
+        }
         if var edgeCluster = context.scope.edgeCluster, edgeCluster.currentRevision != context.target.name {
             let before = edgeCluster
             edgeCluster.currentRevision = context.target.name

@@ -38,7 +38,22 @@ public struct UpdateStatus {
         set(.halted, .isTrue, reason, message, now)
     }
 
+    /// - Parameter previous: The revision whose layers the site applies again, if any.
+    mutating func haltForLayers(
+        _ message: String, _ pod: LayerRolloutStatus.FailedPod?, revertingTo previous: String?, now: Timestamp
+    ) {
+        let revert = previous.map { "; the site has returned to the layers of \($0)" } ?? ""
+        halt(reason: .layerFailed, message: Wait.truncated(message) + revert, now: now)
+        update.layerRollout?.failedPod = pod
+        update.layerRollout?.isReverted = previous != nil
+    }
+
+    mutating func record(_ layers: LayerRolloutStatus) { update.layerRollout = layers }
+
     mutating func retry(attempt: Int, now: Timestamp) {
+        // Unless the layers were reverted, the pods of the last attempt are still the new ones.
+        let since = update.layerRollout.flatMap { $0.isReverted ? nil : $0.startedAt }
+        update.layerRollout = since.map { since in LayerRolloutStatus { $0.startedAt = since } }
         update.attempt = attempt
         start(now: now)
     }
@@ -68,6 +83,17 @@ public struct UpdateStatus {
         let before = update.hostStatuses
         let entries = hosts.map { host in
             entry(of: host, after: before.first { $0.name == host.host }, watchedSince: watchedSince, now: now)
+        }
+        for (host, entry) in zip(hosts, entries) where entry.startedAt != nil && update.orderChanges.count < 20 {
+            guard before.first(where: { $0.name == host.host })?.startedAt == nil,
+                let passed = host.predecessors(among: hosts).first(where: { $0.stage.isBeforeGate && !$0.isCordoned })
+            else { continue }
+            let cause =
+                passed.absence?.message
+                ?? (passed.stage == .prepared
+                    ? "\(passed.host) could not go down first, because \(host.host) was unavailable or not ready"
+                    : "\(passed.host) was busy with another task")
+            update.orderChanges.append("\(host.host) went before \(passed.host): \(cause)")
         }
         let affected = hosts.filter(\.impact.touchesHosts)
         update.hostStatuses = entries

@@ -51,6 +51,12 @@ extension ClusterUpdate {
         waits.first { $0.reason == .halted && !$0.unblockedBy.isEmpty }?.unblockedBy
     }
 
+    /// The heading for the log of the pod because of which the update has halted.
+    public var failedLogTitle: String {
+        let pod = self.layerRollout?.failedPod
+        return "Last log lines of \(pod?.container ?? "") in \(pod?.namespace ?? "")/\(pod?.name ?? "")"
+    }
+
     /// The latest time in the update's status. The site's clock may be ahead of the reader's.
     public var latestReportTime: Timestamp? {
         self.hostStatuses.flatMap { [$0.since, $0.startedAt, $0.completedAt] }.compactMap { $0 }.max()

@@ -18,6 +18,7 @@ struct RolloutView {
                     HTML.progress("Progress", done: update.updatedHosts, of: update.totalHosts, text: update.completion)
                 }
                 if let chart = RolloutChart(update, now: now) { HTML([chart.svg, chart.legend]) }
+                HTML(update.orderChanges.map { HTML.notice($0, .warning, title: "Not in the planned order") })
                 if !timing.isEmpty { HTML.paragraph(timing) }
             }
         }

@@ -74,6 +74,10 @@ struct UpdatePage: Page {
         guard let reason = update.haltReason else { return HTML() }
         let remedy = update.isAborted ? nil : update.haltRemedy
         return HTML.notice(reason, .danger, title: "The rollout has halted") {
+            if let log = update.layerRollout?.failedPod?.log, !log.isEmpty {
+                HTML.paragraph("\(update.failedLogTitle):")
+                HTML("pre", Attribute("tabindex", "0")) { HTML.code(log.joined(separator: "\n")) }
+            }
             if let remedy { HTML.paragraph("The halt ends when \(remedy).") }
         }
     }

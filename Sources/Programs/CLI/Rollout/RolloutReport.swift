@@ -10,8 +10,8 @@ struct RolloutReport: Sendable {
     let now: Timestamp
 
     /// `{update, cluster, fromRevision, toRevision, phase, impact, approved, attempt, updatedHosts, totalHosts,
-    /// hosts: [{name, phase, since?, ageSeconds?, message?}], waits: […], forecast?, calibration?}`. The forecast is
-    /// the one stored in the update.
+    /// hosts: [{name, phase, since?, ageSeconds?, message?}], waits: […], orderChanges: […], failedPod?,
+    /// forecast?, calibration?}`. The forecast is the one stored in the update.
     var json: JSONValue {
         var json: JSONValue = [
             "update": .string(update.name), "cluster": .string(update.clusterName),
@@ -22,6 +22,8 @@ struct RolloutReport: Sendable {
             "hosts": .array(update.orderedHostStatuses.map(json)),
             "waits": .array(UpdateWaits(update: update).all.map { $0.json(now: now) }),
         ]
+        json["orderChanges"] = JSONValue(update.orderChanges)
+        json["failedPod"] = update.layerRollout?.failedPod?.json
         json["forecast"] = update.forecast?.json
         json["calibration"] = ForecastCalibration(of: update)?.json
         return json
@@ -42,7 +44,13 @@ struct RolloutReport: Sendable {
 
             """
         let forecast = ForecastText(update: update).sentence.map { "Forecast: \($0)\n" } ?? ""
-        return header + forecast + hostTable + waits + CalibrationTable(update: update).text
+        return header + forecast + hostTable + Self.section("Not in the planned order", update.orderChanges) + waits
+            + Self.section(update.failedLogTitle, update.layerRollout?.failedPod?.log ?? [])
+            + CalibrationTable(update: update).text
+    }
+
+    private static func section(_ title: String, _ lines: [String]) -> String {
+        lines.isEmpty ? "" : "\n\(title):\n" + lines.map { "  \($0)\n" }.joined()
     }
 
     private var hostTable: String {
@@ -57,7 +65,6 @@ struct RolloutReport: Sendable {
     }
 
     private var waits: String {
-        let waits = UpdateWaits(update: update).all.flatMap { $0.lines(now: now) }
-        return waits.isEmpty ? "" : "\nWaiting because:\n" + waits.map { "  \($0)\n" }.joined()
+        Self.section("Waiting because", UpdateWaits(update: update).all.flatMap { $0.lines(now: now) })
     }
 }

@@ -26,7 +26,7 @@ struct WaitVerifier {
     /// their subject is checked.
     static let unverified: Set<WaitReason> = [
         .moving, .hubOutdated, .driftCorrected, .deletingCluster, .deletingMachines, .machineNameTaken, .moreWaits,
-        .waitingForOverlay, .waitingForNodes,
+        .waitingForOverlay, .waitingForNodes, .layersSettling,
         .bootstrapSecretNameTaken, .poolNameTaken, .pivotCommit, .pivotDigest, .pivotLost, .secretMissing,
         .userDataInvalid, .userDataMissing, .userDataNameTaken, .versionSkew, .volumesAttached,
         .invalidSpec, .profilesNotResolved, .resolving, .hostUnavailable, .waitingForWorkersDeletion,
