@@ -209,7 +209,8 @@ class Shop:
         """Approves the update, and reports that one host is done, one validates its new system, and one is prepared."""
         path, elapsed = f"{self.objects}/clusterupdates/{self.update}", 450
         self.awaited(path, "spec", "forecast")
-        self.hub.call("PATCH", path, {"spec": {"approval": {"approved": True, "revision": self.update}}})
+        approval = {"approved": True, "revision": self.update, "skipRehearsal": True}
+        self.hub.call("PATCH", path, {"spec": {"approval": approval}})
         hosts = []
         for host, phase, count, delay in [(1, "Done", 6, 0), (2, "Applying", 5, 175), (0, "Prepared", 3, 0)]:
             times = [(step, ago(elapsed - second - (delay if second > 115 else 4 * host)))

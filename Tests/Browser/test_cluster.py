@@ -125,6 +125,7 @@ def test_change_a_value_of_the_profile(console):
     save_layer(console, "web", {"Values as YAML": "replicas: 2\n"}, "value")
     assert "3" in console.texts(".diff del") and "2" in console.texts(".diff ins"), console.text()
     assert "No hosts are affected" in console.text("Impact")
+    console.wait("the hub has rehearsed it", lambda: "Do not wait for the rehearsal" not in console.text(), SOON)
     console.inspect("lab-value-diff")
     console.click("Approve this change")
     expect_completed(console)

@@ -28,6 +28,7 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(console, fleet):
     fleet.call("POST", updates, manifest("ClusterUpdate", "shop-1-2-b", {
         "clusterName": "shop", "fromRevision": "shop-1-1-a", "toRevision": "shop-1-2-b",
         "plan": {"fromRevision": "shop-1-1-a", "impact": "Reboot"},
+        "forecast": {"toRevision": "shop-1-2-b", "refused": {"message": "there is no cluster"}},
     }), AS_HUB)
     console.open("/updates/default/shop-1-2-b")
     fleet.call("PATCH", f"{updates}/shop-1-2-b", {"spec": {"plan": {"impact": "Repave"}}}, AS_HUB)

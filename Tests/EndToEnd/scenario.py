@@ -158,7 +158,7 @@ class Scenario:
         return forecast
 
     def approve(self, update: dict, *options: str):
-        self.lab.hub.corbel("approve", name(update), "--no-wait", *options)
+        self.lab.hub.corbel("approve", name(update), "--no-wait", "--skip-rehearsal", *options)
 
     def current(self, update: dict) -> dict:
         """Returns an update as the hub has it now."""

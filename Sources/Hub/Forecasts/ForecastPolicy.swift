@@ -96,7 +96,7 @@ extension ClusterUpdate {
 
     /// Whether the update awaits approval and has no forecast for its target revision.
     var needsForecast: Bool {
-        awaitsApproval && canUseForecast && self.forecast?.toRevision != self.toRevision
+        awaitsRehearsal && canUseForecast
     }
 
     /// Whether a forecast may still be useful. After an approval, it can still be compared with what happened.

@@ -36,6 +36,22 @@ struct ApprovalAdmissionTests {
         return try await client.patch(key, .merge, patch, subresource: nil, options).spec["approval"]
     }
 
+    @Test("A hub that rehearses accepts an approval only with a forecast, or if the user skips that")
+    func awaitsRehearsal() async throws {
+        let server = APIServer.inMemory(plugins: [ApprovalAdmission(rehearses: true)])
+        let (hub, ada) = (
+            server.client(as: HubServer.systemUser),
+            server.client(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]))
+        )
+        _ = try await hub.create(Namespace(name: "default"), by: "test")
+        _ = try await hub.create(Self.update(key.name), by: "test")
+        var approval: JSONValue = ["approved": true, "revision": .string(key.name)]
+        let error = await #expect(throws: StatusError.self) { _ = try await approve(approval, as: ada) }
+        #expect(error?.causes.map(\.field) == ["spec.approval.skipRehearsal"])
+        approval["skipRehearsal"] = true
+        #expect(try await approve(approval, as: ada)?["by"] == "ada")
+    }
+
     @Test(
         "An approval without the right revision is refused, and the error names it",
         arguments: [["approved": true], ["approved": true, "revision": "shop-1-1-a"]] as [JSONValue])

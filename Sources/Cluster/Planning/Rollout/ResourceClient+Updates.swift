@@ -1,3 +1,4 @@
+import APIMachinery
 public import CorbelAPI
 public import Reports
 public import ResourceClient
@@ -16,6 +17,20 @@ extension ResourceClient {
             options.continueToken = page.continueToken
         } while !options.continueToken.isEmpty
         return updates
+    }
+
+    /// Returns whether the hub would refuse an approval now because it has not rehearsed the update yet.
+    public func awaitsRehearsal(of update: ClusterUpdate, _ approval: Approval) async throws -> Bool {
+        guard update.awaitsRehearsal, !update.isAborted, let body = try? approval.patch(update) else { return false }
+        var options = WriteOptions(fieldManager: "corbel")
+        options.isDryRun = true
+        do {
+            _ = try await patch(update.key, .merge, body, subresource: nil, options)
+            return false
+        } catch let error as StatusError {
+            // The approval itself reports every other error.
+            return error.causes.contains { $0.field == UpdateApproval.rehearsalField }
+        }
     }
 
     /// Approves an update as it was shown to the user.

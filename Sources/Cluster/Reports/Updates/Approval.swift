@@ -13,6 +13,8 @@ public struct Approval: Sendable {
     public var ignoresSystemPods: Bool
     /// Whether the update may run while Kubernetes is down. That includes its downtime, at any time.
     public var isRepair: Bool
+    /// Whether the approval need not wait for the hub's rehearsal.
+    public var skipsRehearsal = false
 
     public init(
         by: String, time: Timestamp, allowsDowntime: Bool, ignoresWindows: Bool = false,
@@ -57,6 +59,7 @@ public struct Approval: Sendable {
         approval.ignoresWindows = ignoresWindows || previous.ignoresWindows
         approval.ignoresSystemPods = ignoresSystemPods || previous.ignoresSystemPods
         approval.isRepair = isRepair || previous.isRepair
+        approval.skipsRehearsal = (skipsRehearsal || isRepair) && update.awaitsRehearsal || previous.skipsRehearsal
         let allowsMore =
             approval.ignoresWindows != previous.ignoresWindows
             || approval.ignoresSystemPods != previous.ignoresSystemPods || approval.isRepair != previous.isRepair

@@ -38,6 +38,10 @@ struct ApprovalForm {
             if let downtime = update.missingDowntime {
                 form.checkbox("downtime", "I approve the downtime: \(downtime)", isRequired: true)
             }
+            if update.awaitsRehearsal {
+                let text = "Do not wait for the rehearsal, which is under way: approve without a forecast"
+                form.checkbox("skipRehearsal", text, isRequired: true)
+            }
             if update.awaitsRepairApproval { form.checkbox("repair", repair, isRequired: update.isApproved) }
             if hasWindow { form.checkbox("outsideWindows", urgency, isRequired: update.awaitsWindow) }
         }
@@ -53,9 +57,10 @@ struct ApprovalForm {
         guard update.missingDowntime == nil || form["downtime"] == "yes" else {
             throw UserFacingError("the change causes downtime, which must be approved too")
         }
-        let approval = Approval(
+        var approval = Approval(
             by: user, time: now, allowsDowntime: form["downtime"] == "yes",
             ignoresWindows: form["outsideWindows"] == "yes", isRepair: form["repair"] == "yes")
+        approval.skipsRehearsal = form["skipRehearsal"] == "yes"
         return try approval.patch(update)
     }
 }

@@ -6,6 +6,8 @@ import CorbelAPI
 /// Only the hub creates and plans updates. An approval must name the update's `toRevision`, and cannot be withdrawn.
 struct ApprovalAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [ClusterUpdate.groupKind]
+    /// Whether the hub rehearses updates.
+    var rehearses = false
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
         // The hub only copies approvals that were given at a site or in an EdgeCluster.
@@ -22,12 +24,18 @@ struct ApprovalAdmission: AdmissionPlugin {
         approval.time = old.approval.time
         if approval != old.approval {
             if let error = Self.approvalError(update) { throw request.invalid([error]) }
+            if rehearses, old.awaitsRehearsal, approval.isApproved, !approval.skipsRehearsal {
+                throw request.invalid([.forbidden(UpdateApproval.rehearsalField, Self.rehearsalAdvice)])
+            }
             approval.approver = request.user.name
             approval.time = request.now
         }
         update.approval = approval
         return Unstructured(update)
     }
+
+    private static let rehearsalAdvice =
+        "the hub has not rehearsed the update yet: approve it once it has spec.forecast, or set this to true"
 
     /// An update that the hub has not planned would list no hosts, and bypass the approval of downtime.
     private static func creationError(_ request: AdmissionRequest) -> StatusError {

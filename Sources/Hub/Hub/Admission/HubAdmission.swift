@@ -37,7 +37,8 @@ enum HubAdmission {
             RevisionAdmission(
                 signer: keys.revisionSigner, formerKeys: keys.rotation.announcements.compactMap(\.revisionKey)),
             ClusterLabelAdmission(), NewClusterAdmission(),
-            unlessArriving(ApprovalAdmission()), ClusterApprovalAdmission(authorizer: access.authorizer),
+            unlessArriving(ApprovalAdmission(rehearses: environment.rehearser != nil)),
+            ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
             QuarantineAdmission(client: client),
             OpenUpdateAdmission(client: client), ClusterRestoreAdmission(client: client, authorizer: access.authorizer),

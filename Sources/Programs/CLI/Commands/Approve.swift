@@ -12,7 +12,10 @@ struct Approve: TerminalCommand {
         abstract: "Approve an update, and wait for completion.",
         discussion: """
             On a terminal, the command shows the plan and asks for confirmation. With --yes, or without a terminal, \
-            it approves immediately. To see an update without approving it, run `corbel rollout status site --no-wait`.
+            it does not ask. To see an update without approving it, run `corbel rollout status site --no-wait`.
+
+            The command first waits until the hub has rehearsed the update, so that you see its forecast. To approve \
+            without a forecast, pass --skip-rehearsal.
 
             An approval covers exactly one revision: if the spec changes again, the new update requires its own \
             approval. If the plan includes downtime, you must also pass --downtime.
@@ -54,6 +57,9 @@ struct Approve: TerminalCommand {
     @Flag(help: "Also run the update while Kubernetes is down. Implies --downtime and --outside-windows.")
     var repair = false
 
+    @Flag(help: "Do not wait for the hub's rehearsal of the update. --repair implies this.")
+    var skipRehearsal = false
+
     @Flag(help: "Approve without asking for confirmation.")
     var yes = false
 
@@ -72,15 +78,19 @@ struct Approve: TerminalCommand {
 
     private func approve(_ name: String, _ connection: Connection, _ context: CommandContext) async throws -> Int32 {
         let selection = UpdateSelection(client: connection.client, namespace: connection.namespace)
-        let update = try await selection.find(name) { $0.phase == .pendingApproval }
+        var update = try await selection.find(name) { $0.phase == .pendingApproval }
+        var approval = Approval(
+            by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
+            ignoresSystemPods: ignoreSystemPods, isRepair: repair)
+        approval.skipsRehearsal = skipRehearsal
+        if try await connection.client.awaitsRehearsal(of: update, approval) {
+            update = try await rehearsed(update, connection, context)
+        }
         try Approval.check(update)
         var preflight = UpdatePreflight(client: connection.client, images: connection.images)
         let findings = try await preflight.check(update, now: context.time.now)
         let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows || repair)
         for line in preview.lines { context.progress.event(line) }
-        var approval = Approval(
-            by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
-            ignoresSystemPods: ignoreSystemPods, isRepair: repair)
         if !yes, context.terminal.isInteractive, try approval.patch(update) != nil {
             guard try await context.confirm("Approve this update of \(update.clusterName)?") else {
                 throw UserFacingError("\(update.name) was not approved; nothing was changed")
@@ -90,5 +100,23 @@ struct Approve: TerminalCommand {
         _ = try await connection.client.approve(update, approval)
         context.progress.event("approved \(update.toRevision)")
         return try await context.follow(update, to: .completion, connection.client, options, waiting)
+    }
+
+    /// Returns the update once it has its forecast, or no longer needs one.
+    private func rehearsed(
+        _ update: ClusterUpdate, _ connection: Connection, _ context: CommandContext
+    ) async throws -> ClusterUpdate {
+        context.progress.event("waiting for the hub to rehearse \(update.name); --skip-rehearsal approves without that")
+        var waiter = ObjectWaiter(
+            client: connection.client, time: context.time, progress: context.progress, timeout: waiting.limit)
+        waiter.timeoutError = UserFacingError(
+            "the hub has not rehearsed \(update.name) yet, so it was not approved",
+            hint: "try again later, or pass --skip-rehearsal")
+        return try await waiter.wait(for: update.key) { object in
+            guard let current = object.map({ ClusterUpdate($0) }) else {
+                throw UserFacingError("\(update.name) was deleted")
+            }
+            return current.awaitsRehearsal && !current.isAborted ? nil : current
+        }
     }
 }

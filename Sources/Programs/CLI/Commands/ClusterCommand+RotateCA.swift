@@ -100,7 +100,9 @@ extension ClusterCommand {
                 let update = try await waiter("created \(key.name)", connection, context).wait(for: key) {
                     $0.map { ClusterUpdate($0) }
                 }
-                let approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
+                var approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
+                // The user has decided before there was an update to rehearse.
+                approval.skipsRehearsal = true
                 _ = try await client.approve(update, approval)
             }
             let outcome = try await waiter("completed \(key.name)", connection, context).wait(for: key) { object in

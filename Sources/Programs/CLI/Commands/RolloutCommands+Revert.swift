@@ -29,7 +29,7 @@ extension RolloutCommands {
         @Flag(help: "Restore the previous profiles and variables.")
         var yes = false
 
-        @Flag(help: "Restore them, and approve the resulting update.")
+        @Flag(help: "Restore them, and approve the resulting update without waiting for its rehearsal.")
         var approve = false
 
         @Flag(help: "Also approve the downtime in the plan.")
@@ -61,7 +61,9 @@ extension RolloutCommands {
                 }
                 guard approve else { return show(plan, .proposed(update.name), context) }
                 try RevertRequest.check(update, against: plan.plan)
-                let approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
+                var approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
+                // The user has decided before there was an update to rehearse.
+                approval.skipsRehearsal = true
                 _ = try await client.approve(update, approval)
                 return try await context.follow(update, to: .completion, client, target.options, target.waiting)
             }
