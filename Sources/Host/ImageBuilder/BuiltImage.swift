@@ -14,6 +14,8 @@ public struct BuiltImage: Sendable {
     var ownKubernetes: String?
     /// The Linux distribution of a system.
     var osRelease: String?
+    /// What the programs of Kubernetes accept, as in `Pack.spec.programSchema`.
+    var programSchema: String?
 
     /// The name with the digest, by which a layer refers to the image.
     public var uri: String { "\(header.reference)@\(digest)" }
@@ -27,6 +29,7 @@ public struct BuiltImage: Sendable {
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
         if header.isForARM64 { pack.values += "    arm64Uri: \(uri)\n" }
         pack.osRelease = osRelease
+        pack.programSchema = programSchema
         if header.kind == .system { pack.kubernetesVersions = ownKubernetes.map { [$0] } ?? [] }
         return pack
     }

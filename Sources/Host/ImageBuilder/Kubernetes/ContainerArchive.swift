@@ -7,6 +7,8 @@ struct ContainerArchive {
     let path: String
     /// The IDs of the images by their names, both as containerd writes them.
     private(set) var images: [String: Digest] = [:]
+    /// The members with the layers of each image, by the last part of its repository, such as `kube-apiserver`.
+    private var layers: [String: [String]] = [:]
 
     /// Reads the list of the images. Throws `invalid` for another kind of file, and if no image has a name.
     init(path: String, files: any FileReader, tools: RequiredTools) async throws {
@@ -22,6 +24,8 @@ struct ContainerArchive {
                     let configuration = try await Self.member(file, of: path, tools: tools)
                 else { throw Self.malformed(path) }
                 images[name.description] = Digest(of: configuration)
+                let program = name.description.split(separator: "/").last?.prefix { $0 != ":" && $0 != "@" }
+                layers[String(program ?? "")] = entry["Layers"]?.stringList
             }
         }
         guard !images.isEmpty else {
@@ -31,6 +35,18 @@ struct ContainerArchive {
 
     /// The list that `import-images` reads.
     var list: String { images.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)\n" }.joined() }
+
+    /// Extracts a program of Kubernetes from the image of the same name, and returns its path; `nil` if there is none.
+    func extract(_ program: String, into directory: String, tools: RequiredTools) async throws -> String? {
+        let file = "usr/local/bin/\(program)"
+        let script = #"tar -xOf "$0" -- "$1" | gzip -dcf | tar -xOf - -- "$2" > "$3" && test -s "$3" && chmod 700 "$3""#
+        let target = "\(directory)/\(program)"
+        for layer in (layers[program] ?? []).reversed() {
+            let command = Command("sh", ["-c", script, path, layer, file, target], timeout: .seconds(600))
+            if try await tools.commands.run(command).isSuccess { return target }
+        }
+        return nil
+    }
 
     private static func member(_ name: String, of path: String, tools: RequiredTools) async throws -> [UInt8]? {
         let words = ["--extract", "--to-stdout", "--occurrence", "--file", path, "--", name]

@@ -42,7 +42,7 @@ public struct KubernetesImageBuilder: Sendable {
         try await writer.tools.check(["mksquashfs", "tar"])
         let programs = try await programs(in: source)
         let archives = if let images { try await archives(in: images) } else { [ContainerArchive]() }
-        return try await writer.withTree { tree, _ in
+        return try await writer.withTree { tree, scratch in
             writer.progress("copying \(programs.joined(separator: ", "))")
             for name in programs { try await tree.install("\(source)/\(name)", as: "/usr/bin/\(name)", mode: "755") }
             let named = try await complete(tree, from: source)
@@ -58,8 +58,37 @@ public struct KubernetesImageBuilder: Sendable {
             // Without the time of the build, the same programs yield the same image.
             var image = try await writer.write(tree, inventory: inventory, options: ["-all-root", "-all-time", "0"])
             image.containerImages = (named.needed, archives.flatMap { $0.images.keys })
+            image.programSchema = try await survey(source, archives, scratch: scratch)?.text
             return image
         }
+    }
+
+    /// Returns what kubeadm, kubelet and the control plane accept; `nil` for other distributions.
+    private func survey(
+        _ source: String, _ archives: [ContainerArchive], scratch: String
+    ) async throws -> ProgramSchema? {
+        guard recipe.programs.contains("kubeadm") else { return nil }
+        writer.progress("recording the flags, feature gates and fields that Kubernetes accepts")
+        var paths: [String: String] = [:]
+        for name in ["kubeadm", "kubelet"] + ProgramSurvey.controlPlane {
+            if try await writer.files.exists("\(source)/\(name)") {
+                paths[name] = "\(scratch)/\(name)"
+                // A download is not executable yet.
+                try await writer.tools.run("install", ["--mode=700", "--", "\(source)/\(name)", "\(scratch)/\(name)"])
+            }
+            for archive in archives where paths[name] == nil {
+                paths[name] = try await archive.extract(name, into: scratch, tools: writer.tools)
+            }
+        }
+        let missing = ProgramSurvey.controlPlane.filter { paths[$0] == nil }.joined(separator: ", ")
+        let schema = try await ProgramSurvey(commands: writer.tools.commands, files: writer.files, programs: paths)
+            .schema()
+        if !missing.isEmpty {
+            writer.progress("plans will not check the flags of \(missing): add those programs to --from or --images")
+        } else if !schema.hasAllFeatureGates {
+            writer.progress("plans will only warn about unknown feature gates: recording them all needs curl")
+        }
+        return schema
     }
 
     private func programs(in source: String) async throws -> [String] {
