@@ -28,7 +28,7 @@ class ControlPlane:
         self.kubeconfig = directory / "admin.kubeconfig"
         self._stack = stack
         self._processes: dict[str, subprocess.Popen] = {}
-        self._port = self._reserve_port()
+        self._port = self.reserve_port()
 
     def start(self, controllers: list[str]):
         self._write_certificates()
@@ -67,7 +67,7 @@ class ControlPlane:
 
     def _start_etcd(self) -> str:
         """Returns the URL for clients."""
-        url, peer = (f"http://127.0.0.1:{self._reserve_port()}" for _ in range(2))
+        url, peer = (f"http://127.0.0.1:{self.reserve_port()}" for _ in range(2))
         self._start(
             "etcd", "--data-dir=etcd", "--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=200",
             f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}",
@@ -75,16 +75,17 @@ class ControlPlane:
         return url
 
     def _start_api_server(self, etcd: str):
-        self._start(
-            "kube-apiserver", f"--etcd-servers={etcd}", "--bind-address=127.0.0.1", f"--secure-port={self._port}",
+        self.api_server_flags = [
+            f"--etcd-servers={etcd}", "--bind-address=127.0.0.1", f"--secure-port={self._port}",
             # The endpoints of the Service `kubernetes` cannot have a loopback address.
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
             "--tls-cert-file=server.crt", "--tls-private-key-file=server.key", "--client-ca-file=ca.crt",
             "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/24", "--allow-privileged",
             "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=server.crt",
-            "--service-account-signing-key-file=server.key")
+            "--service-account-signing-key-file=server.key"]
+        self._start("kube-apiserver", *self.api_server_flags)
 
-    def _reserve_port(self) -> int:
+    def reserve_port(self) -> int:
         """The kernel gives the port to nobody else, but a server that sets SO_REUSEADDR can listen on it."""
         reservation = self._stack.enter_context(socket.socket())
         reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -53,6 +53,10 @@ struct NetworkValidation {
         guard IPAddress(host) != nil || NameSyntax.subdomainProblem(host) == nil else {
             return "must be an IP address, or a name of lower-case letters, digits, '-' and '.'"
         }
+        // No top-level domain is a number.
+        if IPAddress(host) == nil, host.split(separator: ".").last?.allSatisfy(\.isNumber) == true {
+            return "is not a valid IPv4 address, which has four numbers from 0 to 255"
+        }
         if let address = IPAddress(host),
             let entry = Self.reserved.first(where: { IPAddressRange($0.range)?.contains(address) == true })
         {

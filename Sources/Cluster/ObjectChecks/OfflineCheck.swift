@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 import Revisions
 
 /// Checks the objects of a revision against what is known without its cluster: the built-in kinds, the revision's own
@@ -26,6 +27,7 @@ struct OfflineCheck {
     private let after: RevisionObjects
     private let project: String
     private let isUpgrade: Bool
+    private let deniesExternalIPs: Bool
     private var api: KubernetesAPI
     /// By API version and kind.
     private var supports: [[String]: KindSupport] = [:]
@@ -34,6 +36,7 @@ struct OfflineCheck {
         (before, after) = (RevisionObjects(running), RevisionObjects(target))
         project = target.namespace
         api = KubernetesAPI(of: target)
+        deniesExternalIPs = Hardening.deniesExternalIPs(in: target.kubernetesValues)
         isUpgrade = running.map { KubernetesAPI(of: $0).minor } != KubernetesAPI(of: target).minor
     }
 
@@ -65,6 +68,14 @@ struct OfflineCheck {
             let isBuiltIn = after.definitions[object.groupKind] == nil
             errors = ObjectValidation.problems(of: object, schema: schema, isBuiltIn: isBuiltIn)
         case .served(nil)?, nil: break
+        }
+        let added = Set(object.spec["externalIPs"]?.stringList ?? []).subtracting(
+            old?.spec["externalIPs"]?.stringList ?? [])
+        if deniesExternalIPs, object.hasKind(ClusterService.groupKind), !added.isEmpty {
+            let detail =
+                "Corbel enables the admission plugin DenyServiceExternalIPs; use a LoadBalancer, or set the API "
+                + "server's enable-admission-plugins to NodeRestriction in the Kubernetes layer"
+            errors.append(.forbidden("spec.externalIPs", detail))
         }
         // A hook is recreated.
         if let old, object.hookEvents.isEmpty {

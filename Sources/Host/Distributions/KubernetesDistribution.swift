@@ -43,6 +43,9 @@ public protocol KubernetesDistribution: Sendable {
     /// Returns the problems that every host would report, so that they are known before the first one starts. The
     /// fields are `kubernetesVersion` and those of the Kubernetes layer below `values`.
     func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError]
+    /// Checks the values of the Kubernetes layer against what its programs accept; `nil` if the distribution cannot.
+    func review(_ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema) -> SettingsReview?
+
     /// Returns the changes of the Kubernetes layer's values that would break a running cluster.
     func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError]
     /// Returns the problems of a cluster's address ranges that do not depend on values. The fields are those of
@@ -128,5 +131,7 @@ extension KubernetesDistribution {
     }
 
     public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
+
+    public func review(_: JSONValue, ofKubernetes _: String, against _: ProgramSchema) -> SettingsReview? { nil }
     public func containerImages(defaults: [String], values: JSONValue) -> [String] { defaults }
 }

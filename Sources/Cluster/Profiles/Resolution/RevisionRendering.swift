@@ -55,6 +55,9 @@ struct RevisionRendering {
         objects.complete(&rendered, readers: macros.evaluator.readers)
         completeProbes(of: &rendered)
         checkKubeProxy(of: distribution, in: rendered)
+        let addresses = AddressPlan(of: input, rendered, distribution)
+        ownProblems.append(contentsOf: addresses.problems)
+        warnings += addresses.warnings
         content.layers = rendered
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
@@ -216,19 +219,29 @@ struct RevisionRendering {
         for error in input.cluster.isFIPS ? Hardening.fipsProblems(in: layer.values) : [] {
             report(.notFIPS, index, path: error.field, value: error.value, "with spec.fips, \(error.detail)")
         }
-        guard let network = input.cluster.network, network.has(\.podCIDR) else { return }
-        let text = network.podCIDR
-        for range in text.split(separator: ",") {
-            let allowed = installer.podPrefixes(isIPv6: range.contains(":"), values: layer.values)
-            guard let prefix = range.split(separator: "/").last.flatMap({ Int($0) }), !allowed.contains(prefix) else {
-                continue
-            }
-            ownProblems.append(
-                ProfileProblem(
-                    .invalidConfiguration, value: .string(text), field: "spec.network.podCIDR",
-                    "must have a prefix length from /\(allowed.lowerBound) to /\(allowed.upperBound), of which each "
-                        + "host gets a /\(allowed.upperBound)"))
+        checkSettings(of: layer, with: installer, at: index)
+    }
+
+    /// Checks the settings of Kubernetes against what its pack says that its programs accept.
+    private mutating func checkSettings(
+        of layer: RevisionLayer, with distribution: any KubernetesDistribution, at index: Int
+    ) {
+        let (source, version) = (layers[index], layer.packVersion ?? "")
+        let schema = source.pack?.programSchema.flatMap(ProgramSchema.init(text:)) ?? ProgramSchema()
+        guard let review = distribution.review(layer.values, ofKubernetes: version, against: schema) else { return }
+        for error in review.errors {
+            report(.invalidConfiguration, index, path: error.field, value: error.value, error.detail)
         }
+        warnings += review.warnings.prefix(10).map { source.warning(.settingsMismatch, $0) }
+        // Settings that a cluster runs with are known to work, until another minor version drops them.
+        let minors = [input.running?.kubernetesVersion ?? version, version].map { SemanticVersion($0)?.minor }
+        let unchecked = review.unchecked.filter { minors[0] != minors[1] || $0.contains("feature gate") }
+        guard !unchecked.isEmpty else { return }
+        let list = unchecked.prefix(20).joined(separator: ", ")
+        let message =
+            "the pack does not record whether Kubernetes \(version) has \(list); "
+            + "a program exits on a setting that it does not know. `corbel image kubernetes` records that"
+        warnings.append(source.warning(.uncheckedSchema, message))
     }
 
     /// Rejects sensitive variables in the values that hosts use directly. Only manifests receive their values.

@@ -19,6 +19,9 @@ public struct Hardening: Sendable {
     /// The directory to which the API server must be able to write.
     static let auditDirectory = "/var/log/kubernetes/audit"
 
+    /// The admission plugins that are enabled beyond Kubernetes' own defaults.
+    static let admissionPlugins = "DenyServiceExternalIPs,NodeRestriction"
+
     /// The cipher suites of TLS 1.2 that both the benchmark and NIST SP 800-52r2 allow.
     private static let cipherSuites = [
         "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
@@ -55,7 +58,7 @@ public struct Hardening: Sendable {
         [
             "audit-log-compress": "true", "audit-log-maxage": "30", "audit-log-maxbackup": "10",
             "audit-log-maxsize": "100", "audit-log-path": "\(Self.auditDirectory)/audit.log",
-            "audit-policy-file": auditPolicyPath, "enable-admission-plugins": "DenyServiceExternalIPs,NodeRestriction",
+            "audit-policy-file": auditPolicyPath, "enable-admission-plugins": Self.admissionPlugins,
             Self.encryptionFlag: encryptionPath, "profiling": "false",
             "service-account-extend-token-expiration": "false",
         ]
@@ -134,6 +137,16 @@ public struct Hardening: Sendable {
         let remedy = running.map { "keep \($0.encodedText)" } ?? "remove it"
         let detail = "\(encryptionFlag) cannot change in an existing cluster, whose Secrets may become unreadable"
         return [.forbidden("values.\(path.joined(separator: "."))", "\(detail): \(remedy)")]
+    }
+
+    /// Whether the API server refuses Services with `externalIPs`, given the values of the Kubernetes layer in the
+    /// notation of any distribution.
+    public static func deniesExternalIPs(in values: JSONValue) -> Bool {
+        let text = values["cluster", "config"]?.encodedText ?? ""
+        guard let list = text.firstMatch(of: /enable-admission-plugins(?:=|":"|","value":")([^"]*)/) else {
+            return true
+        }
+        return list.output.1.contains("DenyServiceExternalIPs")
     }
 
     /// Returns the cipher suites and TLS versions in the Kubernetes layer's values that FIPS mode does not allow. It

@@ -28,7 +28,7 @@ extension Kubeadm {
                 "cluster.config.clusterConfiguration.\(field) is \(found.encodedText), but the cluster uses \(value), "
                     + source)
         }
-        return NormalizedConfig(config: withArgumentLists(config), overridden: warnings)
+        return NormalizedConfig(config: mountingFiles(of: withArgumentLists(config)), overridden: warnings)
     }
 
     /// Moves the timeout of v1beta3 to where `kubeadm config migrate` puts it.
