@@ -17,8 +17,9 @@ struct ConfinedChart {
     /// The paths of the schemas that are left out.
     private(set) var omittedSchemas: [String] = []
 
+    /// - Parameter context: The template of ``ChartContext``.
     /// - Throws: `invalid` if an archive is damaged or too large.
-    init(package: [UInt8], commands: any CommandRunner) async throws {
+    init(package: [UInt8], context: [UInt8], commands: any CommandRunner) async throws {
         var pending: [(directory: [String], bytes: [UInt8])] = [([], package)]
         var (subcharts, budget) = (0, TarArchive.Budget())
         while let next = pending.popLast() {
@@ -40,12 +41,16 @@ struct ConfinedChart {
                 }
             }
         }
+        archive.files[ChartContext.path] = context
     }
 
     private mutating func add(_ content: [UInt8], at components: [String]) {
         let path = components.joined(separator: "/")
         if components.last != "values.schema.json" {
-            archive.files["chart/\(path)"] = content
+            var own = components[...]
+            while own.first == "charts" { own = own.dropFirst(2) }
+            let isTemplate = own.first == "templates"
+            archive.files["chart/\(path)"] = isTemplate ? ChartContext.redirecting(content) : content
         } else if let schema = Self.selfContainedSchema(content) {
             archive.files["chart/\(path)"] = schema.encoded
         } else {

@@ -16,9 +16,13 @@ public struct Helm: Sendable {
         public var name: String
         public var namespace: String
         public var kubernetesVersion: String
-        /// What the chart finds in `.Capabilities.APIVersions` in addition to Helm's defaults.
+        /// What the chart finds in `.Capabilities.APIVersions`; if empty, Helm's defaults.
         public var apiVersions: [String]
         public var values: JSONValue
+        /// `.Release.Revision`. From 2 on, the chart is rendered for an upgrade.
+        public var revision = 1
+        /// What `lookup` returns, by `APIVERSION|KIND|NAMESPACE|NAME`. Other queries find nothing.
+        public var lookups: JSONObject = [:]
 
         public init(
             name: String, namespace: String, kubernetesVersion: String, apiVersions: [String] = [],
@@ -34,6 +38,8 @@ public struct Helm: Sendable {
 
     /// The size of the largest chart archive, and of the largest output, in bytes.
     public static let sizeLimit = 64 << 20
+    /// The most queries of `lookup` that are reported for one rendering. Each takes a run of Helm.
+    private static let queryLimit = 24
 
     private let program: String
     private let searchPath: [String]
@@ -64,12 +70,12 @@ public struct Helm: Sendable {
             random: SystemRandom())
     }()
 
-    /// The jobs that ``render(_:archive:workers:)`` needs of its workers.
+    /// The jobs that ``render(_:archive:workers:onMiss:)`` needs of its workers.
     public static let jobs = [confining, reading]
 
     private static let confining = WorkerJob("unpacking the chart") { input in
         let commands = SubprocessRunner(createsProcessGroups: false)
-        let chart = try await ConfinedChart(package: input.blob, commands: commands)
+        let chart = try await ConfinedChart(package: input.blob, context: input.blobs.last ?? [], commands: commands)
         return WorkerMessage(
             JSONValue(Array(chart.omittedSchemas.prefix(100))),
             blobs: [try await chart.archive.compressed(by: commands)])
@@ -89,20 +95,42 @@ public struct Helm: Sendable {
     /// - Parameters:
     ///   - archive: The packaged chart.
     ///   - workers: Unpack the archive, and parse Helm's output.
+    ///   - onMiss: Receives each query of `lookup` that has found nothing, also if the chart then fails.
     /// - Returns: Also a warning for each schema that is skipped because it refers to a file or a URL.
     public func render(
-        _ release: Release, archive: [UInt8], workers: Workers
+        _ release: Release, archive: [UInt8], workers: Workers, onMiss: (String) -> Void = { _ in }
+    ) async throws -> (objects: [UInt8], warnings: [String]) {
+        var release = release
+        for _ in 0..<Self.queryLimit {
+            do {
+                return try await renderOnce(release, archive: archive, workers: workers, reportsQueries: true)
+            } catch let error as StatusError {
+                guard let query = ChartContext.query(inFailure: error.message), release.lookups[query] == nil else {
+                    throw error
+                }
+                onMiss(query)
+                release.lookups[query] = [:]
+            }
+        }
+        return try await renderOnce(release, archive: archive, workers: workers, reportsQueries: false)
+    }
+
+    private func renderOnce(
+        _ release: Release, archive: [UInt8], workers: Workers, reportsQueries: Bool
     ) async throws -> (objects: [UInt8], warnings: [String]) {
         let path = try await programPath()
-        let chart = try await workers.run(Self.confining, WorkerMessage(blobs: [archive]))
+        let context = Array(ChartContext.template(for: release, reportsQueries: reportsQueries).utf8)
+        let chart = try await workers.run(Self.confining, WorkerMessage(blobs: [archive, context]))
         let options =
             [
                 "template", "--include-crds", "--skip-tests", "--values=-", "--namespace=\(release.namespace)",
                 "--kube-version=\(release.kubernetesVersion)",
-            ] + release.apiVersions.map { "--api-versions=\($0)" }
+            ] + release.apiVersions.map { "--api-versions=\($0)" } + (release.revision > 1 ? ["--is-upgrade"] : [])
         // The values may be secret, so they are neither an argument nor a file.
         let values = Array(release.values.yamlLine.utf8)
-        let output = try await withFile(chart.blob) { file in
+        // So may the answers of `lookup`, which are part of the chart. They must not reach a disk.
+        let hasAnswers = release.lookups.contains { $0.value != [:] }
+        let output = try await withFile(chart.blob, inMemory: hasAnswers) { file in
             try await sandbox.output(of: path, options + ["--", release.name, file], input: values)
         }
         let warnings = (chart.json.stringList ?? []).map {
@@ -134,16 +162,21 @@ public struct Helm: Sendable {
                 + "Corbel's release beside corbel")
     }
 
-    private func withFile<Value>(_ archive: [UInt8], _ body: (String) async throws -> Value) async throws -> Value {
-        try await withDirectory { directory in
+    private func withFile<Value>(
+        _ archive: [UInt8], inMemory: Bool, _ body: (String) async throws -> Value
+    ) async throws -> Value {
+        try await withDirectory(in: inMemory ? "/dev/shm" : nil) { directory in
             let path = "\(directory)/chart.tgz"
             try await files.appendLazily(path, archive, mode: 0o600)
             return try await body(path)
         }
     }
 
-    private func withDirectory<Value>(_ body: (String) async throws -> Value) async throws -> Value {
-        let directory = "\(ProcessInfo.processInfo.environment["TMPDIR"] ?? "/tmp")/corbel-helm-\(random.uuid())"
+    private func withDirectory<Value>(
+        in parent: String? = nil, _ body: (String) async throws -> Value
+    ) async throws -> Value {
+        let parent = parent ?? ProcessInfo.processInfo.environment["TMPDIR"] ?? "/tmp"
+        let directory = "\(parent)/corbel-helm-\(random.uuid())"
         try await files.makeDirectory(directory, mode: 0o700)
         let value: Value
         do {

@@ -48,6 +48,32 @@ import Workers
         #expect(object.json["immutable"]?.boolValue == true)
     }
 
+    @Test("A chart and its subcharts see only the given APIs, their revision, and what lookup is told")
+    func tellsAboutCluster() async throws {
+        let data = """
+            data:
+              old: "{{ .Capabilities.APIVersions.Has "policy/v1beta1" }} {{ .Capabilities.KubeVersion.GitVersion }}"
+              release: "{{ .Release.IsUpgrade }} {{ .Release.Revision }}"
+              {{- /* lookup, in a comment with }} */}}
+              found: {{ (lookup "v1" "Secret" .Release.Namespace (print "a" ")")).data.key }}
+              piped: {{ "b" | lookup "v1" "Secret" "x" | len | quote }}
+              text: {{ print "lookup " `lookup` }}{{ if lookup "v1" "Node" "" "" -}} no {{- end }}
+            """
+        let archive = try await chart([
+            "templates/a.yaml": Self.object("a", data), "charts/part/templates/deep/b.yaml": Self.object("b", data),
+            "charts/part/Chart.yaml": "apiVersion: v2\nname: part\nversion: 1.0.0\n",
+        ])
+        var (release, missed) = (release, [String]())
+        release.revision = 3
+        release.lookups = ["v1|Secret|tills|a)": ["data": ["key": "value"]]]
+        let output = try await helm.render(release, archive: archive, workers: .inProcess) { missed.append($0) }
+        let expected: JSONValue = [
+            "old": "false v1.33.4", "release": "true 3", "found": "value", "piped": "0", "text": "lookup lookup",
+        ]
+        #expect(try JSONValue(parsing: output.objects).arrayValue?.map { $0["data"] } == [expected, expected])
+        #expect(missed == ["v1|Secret|x|b", "v1|Node||"])
+    }
+
     @Test("crds/ are kept, hooks are included except tests, and lists are replaced by their items")
     func selectsObjects() async throws {
         let item = "{apiVersion: v1, kind: ConfigMap, metadata: {name: item}}"
