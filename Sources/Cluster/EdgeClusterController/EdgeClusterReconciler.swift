@@ -215,7 +215,8 @@ public struct EdgeClusterReconciler: Reconciler {
         now: Timestamp
     ) -> (latest: ClusterRevision, target: UpdateRequest.TargetStatus)? {
         let history = RevisionHistory(of: cluster, in: snapshot)
-        let input = history.input(of: cluster, in: snapshot)
+        var input = history.input(of: cluster, in: snapshot)
+        if let renewal = input.noteRenewals(at: now) { decision.requeue(after: min(renewal - now, .seconds(86_400))) }
         status.record(layersWithSecrets: history.layersWithSecrets)
         let settings = settings(of: cluster, in: snapshot)
         switch history.completing(resolver.resolve(input), of: cluster, with: settings) {

@@ -59,6 +59,7 @@ public struct PackDraft: Sendable {
         entry.archive = addBlob(chart.bytes, as: .helmChart)
         entry.section = section
         entry.valueKeys = chart.valueKeys
+        entry.inputs = chart.inputs
         pack.charts.append(entry)
     }
 

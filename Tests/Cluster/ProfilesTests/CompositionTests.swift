@@ -46,18 +46,6 @@ extension Mistake {
             field: "spec.layers[3].name"
         ) { $0.infra = $0.infra.replacing("name: csi\n", with: "name: cni\n") },
         Mistake(
-            "a pack twice in a profile", .duplicatePack,
-            #"\#(infra), layer csi: the profile already has this pack: a cluster can use a pack only once: "#
-                + #""cni-calico""#,
-            field: "spec.layers[3].pack"
-        ) { $0.infra = $0.infra.replacing("csi-rook", with: "cni-calico") },
-        Mistake(
-            "a pack in two profiles", .duplicatePack,
-            #"profile services 2.0.0, layer web: profile infra 1.0.0 already has this pack: a cluster can use a "#
-                + #"pack only once: "csi-rook""#,
-            field: "spec.layers[0].pack"
-        ) { $0.addOn = $0.addOn.replacing("pack: {name: web", with: "pack: {name: csi-rook") },
-        Mistake(
             "a layer name in two profiles", .duplicateLayer,
             #"profile services 2.0.0, layer cni: profile infra 1.0.0 already has a layer with this name: "cni""#,
             field: "spec.layers[0].name"
@@ -297,7 +285,7 @@ struct CompositionTests {
             ]
         }
         #expect(fixture.problems.first?.hasSuffix("this one has infra 1.0.0, other 1.0.0") == true)
-        #expect(fixture.errors.filter { $0.reason == .duplicatePack }.count == 4)
+        #expect(fixture.errors.filter { $0.reason == .duplicateLayer }.count == 4)
     }
 
     @Test("A full profile has both infrastructure and add-on layers")

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Profiles
+import Reports
 import Revisions
 import Testing
 
@@ -35,6 +36,15 @@ struct SecretValueTests {
         }
     }
 
+    @Test("The copy of its data that an exported Secret has in an annotation is dropped")
+    func dropsLastApplied() throws {
+        let metadata = "{name: s, annotations: {kubectl.kubernetes.io/last-applied-configuration: hunter2}}"
+        let fixture = StackFixture().with {
+            $0.manifest = "{apiVersion: v1, kind: Secret, metadata: \(metadata), stringData: {p: hunter2}}"
+        }
+        #expect(try !#require(fixture.revision).json.encodedText.contains("hunter2"))
+    }
+
     @Test("The data of a Secret is in no revision and no plan, which names the key that changes")
     func concealsSecrets() throws {
         func fixture(_ password: String) -> StackFixture {
@@ -45,7 +55,7 @@ struct SecretValueTests {
         }
         let (old, new) = try (#require(fixture("hunter2").revision), #require(fixture("hunter3").revision))
         let plan = UpdatePlan(from: old, to: new, hosts: [], pools: [])
-        #expect(plan.text.contains("data.config: (sensitive) -> (sensitive)"))
+        #expect(plan.text.contains("+   config: (sensitive, changed)"))
         #expect(plan.text.contains("charts.till.password: (sensitive) -> (sensitive)"))
         let data = Self.encoded(#"password = "hunter3""#)
         for text in [plan.text, plan.record.json.encodedText, new.json.encodedText] {

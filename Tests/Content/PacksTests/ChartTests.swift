@@ -14,9 +14,13 @@ struct ChartTests {
         "The keys are those that a chart may read, and none if that cannot be known",
         arguments: [
             (["values.yaml": "a: 1\na: 2", "values.schema.json": #"{"properties": {"b": {}}}"#], "a b global"),
-            (["templates/a.yaml": #"{{ $.Values.a.x }}{{ index .Values "b-c" }}{{ (.Values).d }}"#], "a b-c d global"),
+            (
+                ["templates/a.yaml": #"{{ $.Values.a.x }}{{ index .Values "b-c" }}{{ (.Values).d }}"#],
+                "a.x b-c d global"
+            ),
             (["requirements.yaml": "dependencies: [{name: a, alias: b, condition: 'c.on, d'}]"], "a b c d global"),
             (["charts/x/Chart.yaml": "name: a", "charts/x/templates/_b.tpl": "{{ .Values.b }}"], "a b global"),
+            (["values.yaml": "a: {b: {c: 1}, d: {}, e: {x.y: 1}}"], "a.b.c a.d a.e global"),
             (["values.yaml": "a: 1", "templates/a.yaml": "{{ toYaml .Values }}"], ""),
         ])
     func findsValueKeys(files: [String: String], keys: String) async throws {

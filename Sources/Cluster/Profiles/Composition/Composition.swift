@@ -25,7 +25,7 @@ enum Composition {
         return (profiles, problems)
     }
 
-    /// Requires exactly one infra or full profile, any number of add-ons, and no duplicate packs or layer names.
+    /// Requires exactly one infra or full profile, any number of add-ons, and no duplicate layer names.
     static func check(_ profiles: [ClusterProfile]) -> [ProfileProblem] {
         let bases = profiles.filter { $0.type == .infra || $0.type == .full }
         var problems: [ProfileProblem] = []
@@ -41,20 +41,12 @@ enum Composition {
     }
 
     private static func duplicates(in profiles: [ClusterProfile]) -> [ProfileProblem] {
-        var packs: [String: String] = [:]
         var names: [String: String] = [:]
         var problems: [ProfileProblem] = []
         for profile in profiles {
             let title = ProfileSource(profile).title
             for (index, layer) in profile.layers.enumerated() {
                 let field = "spec.layers[\(index)]"
-                if let pack = layer.pack?.name, let other = packs.updateValue(title, forKey: pack), other != title {
-                    problems.append(
-                        ProfileProblem(
-                            .duplicatePack, profile: title, layer: layer.name, value: .string(pack),
-                            field: "\(field).pack",
-                            "profile \(other) already has this pack: a cluster can use a pack only once"))
-                }
                 if let other = names.updateValue(title, forKey: layer.name), other != title {
                     problems.append(
                         ProfileProblem(

@@ -31,7 +31,7 @@ struct MacroExpander {
     private let hasSecrets: Bool
 
     /// Passes for a password, and is the base64 of a text.
-    private static let neutralText = "c3RhbmQtaW4gZm9yIGEgc2VjcmV0ISEh"
+    static let neutralText = "c3RhbmQtaW4gZm9yIGEgc2VjcmV0ISEh"
 
     /// Problems name macros and never their values. Some show only with real values, such as invalid base64.
     var problems: [ProfileProblem] { evaluator.problems.isEmpty ? real.problems.listed : evaluator.problems.listed }
@@ -59,7 +59,7 @@ struct MacroExpander {
 
     /// Returns another text that a chart is likely to accept too: each letter or digit is replaced by a neighbour, so
     /// that hexadecimal digits stay such.
-    private static func altering(_ text: String) -> String {
+    static func altering(_ text: String) -> String {
         let ranges: [ClosedRange<UInt8>] = [48...57, 65...70, 71...90, 97...102, 103...122]
         let bytes = text.unicodeScalars.map { scalar -> UInt8 in
             guard scalar.isASCII else { return UInt8(ascii: "x") }

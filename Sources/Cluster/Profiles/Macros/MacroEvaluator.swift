@@ -238,7 +238,7 @@ struct MacroEvaluator {
         case .variable(let name): return layers[location.layer].profile.variables[name] == .absent
         case .system(let name): return text(of: name, at: location).isEmpty
         case .pack(let pack, let path):
-            var current = layers.first { $0.layer.pack?.name == pack }?.values
+            var current = owner(ofPack: pack, at: location).map { layers[$0].values }
             for component in path {
                 guard let value = current else { break }
                 if MacroTemplate.bareExpression(in: value.stringValue ?? "") != nil { return false }
@@ -303,12 +303,17 @@ struct MacroEvaluator {
 
 // References between packs.
 extension MacroEvaluator {
+    /// Returns the layer that a macro means by a pack: its own if that has the pack, and otherwise the first that has.
+    private func owner(ofPack pack: String, at location: Location) -> Int? {
+        ([location.layer] + layers.indices).first { layers[$0].layer.pack?.name == pack }
+    }
+
     /// Returns the resolved value at a path of a pack's values.
     mutating func reference(_ pack: String, _ path: [String], at location: Location) -> Evaluated? {
         let key = MacroReference.pack(pack, path: path).inputName
-        let owner = layers.firstIndex { $0.layer.pack?.name == pack }
+        let owner = owner(ofPack: pack, at: location)
         if let owner { readers[owner].insert(location.layer) }
-        if let known = references[key] { return known }
+        if let known = references["\(owner ?? -1) \(key)"] { return known }
         guard !isCycle(key, at: location) else { return nil }
         guard let layer = owner else {
             let packs = layers.compactMap { $0.layer.pack?.name }.joined(separator: ", ")
@@ -320,7 +325,7 @@ extension MacroEvaluator {
         chain.append(key)
         let result = follow(path, in: layer, from: location)
         chain.removeLast()
-        references[key] = .some(result)
+        references["\(owner ?? -1) \(key)"] = .some(result)
         return result
     }
 

@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// The kinds that Kubernetes serves by default, from version 1.31 on
+/// The kinds that Kubernetes serves by default, from version 1.26 on
 /// (https://kubernetes.io/docs/reference/kubernetes-api/).
 enum BuiltInKinds {
     private struct Row {
@@ -9,6 +9,8 @@ enum BuiltInKinds {
         var clusterScoped = ""
         /// The first minor version of Kubernetes that serves the kinds.
         var since = 0
+        /// The last one.
+        var until = Int.max
     }
 
     private static let rows = [
@@ -19,21 +21,31 @@ enum BuiltInKinds {
             clusterScoped: "Namespace Node PersistentVolume"),
         Row(
             apiVersion: "admissionregistration.k8s.io/v1",
-            clusterScoped: "MutatingWebhookConfiguration ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding "
-                + "ValidatingWebhookConfiguration"),
+            clusterScoped: "MutatingWebhookConfiguration ValidatingWebhookConfiguration"),
+        Row(
+            apiVersion: "admissionregistration.k8s.io/v1",
+            clusterScoped: "ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding", since: 30),
         Row(
             apiVersion: "admissionregistration.k8s.io/v1",
             clusterScoped: "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding", since: 36),
         Row(apiVersion: "apiextensions.k8s.io/v1", clusterScoped: "CustomResourceDefinition"),
         Row(apiVersion: "apiregistration.k8s.io/v1", clusterScoped: "APIService"),
         Row(apiVersion: "apps/v1", namespaced: "ControllerRevision DaemonSet Deployment ReplicaSet StatefulSet"),
+        Row(apiVersion: "authentication.k8s.io/v1", clusterScoped: "TokenReview"),
+        Row(apiVersion: "authorization.k8s.io/v1", clusterScoped: "SelfSubjectAccessReview SubjectAccessReview"),
         Row(apiVersion: "autoscaling/v1", namespaced: "HorizontalPodAutoscaler"),
         Row(apiVersion: "autoscaling/v2", namespaced: "HorizontalPodAutoscaler"),
         Row(apiVersion: "batch/v1", namespaced: "CronJob Job"),
         Row(apiVersion: "certificates.k8s.io/v1", clusterScoped: "CertificateSigningRequest"),
         Row(apiVersion: "coordination.k8s.io/v1", namespaced: "Lease"),
         Row(apiVersion: "discovery.k8s.io/v1", namespaced: "EndpointSlice"),
-        Row(apiVersion: "flowcontrol.apiserver.k8s.io/v1", clusterScoped: "FlowSchema PriorityLevelConfiguration"),
+        Row(apiVersion: "events.k8s.io/v1", namespaced: "Event"),
+        Row(
+            apiVersion: "flowcontrol.apiserver.k8s.io/v1", clusterScoped: "FlowSchema PriorityLevelConfiguration",
+            since: 29),
+        Row(
+            apiVersion: "flowcontrol.apiserver.k8s.io/v1beta3", clusterScoped: "FlowSchema PriorityLevelConfiguration",
+            until: 31),
         Row(apiVersion: "networking.k8s.io/v1", namespaced: "Ingress NetworkPolicy", clusterScoped: "IngressClass"),
         Row(apiVersion: "networking.k8s.io/v1", clusterScoped: "IPAddress ServiceCIDR", since: 33),
         Row(apiVersion: "node.k8s.io/v1", clusterScoped: "RuntimeClass"),
@@ -61,7 +73,7 @@ enum BuiltInKinds {
     /// Returns what a version of Kubernetes serves, as `group/version` and as `group/version/Kind`.
     static func apiVersions(ofKubernetes version: String) -> [String] {
         let minor = SemanticVersion(version)?.minor ?? 0
-        return rows.filter { $0.since <= minor }.flatMap { row -> [String] in
+        return rows.filter { ($0.since...$0.until).contains(minor) }.flatMap { row -> [String] in
             let kinds = "\(row.namespaced) \(row.clusterScoped)".split(separator: " ")
             return [row.apiVersion] + kinds.map { "\(row.apiVersion)/\($0)" }
         }

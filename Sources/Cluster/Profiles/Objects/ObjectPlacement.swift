@@ -23,6 +23,9 @@ struct ObjectPlacement {
     mutating func add(_ source: ObjectSource, to layer: Int, namespace: String?) {
         for var object in source.objects where !problems.isFull {
             object.json = object.json.withoutNullFields
+            // An exported Secret has a copy of its data there, which no placeholder hides.
+            let copy = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"]
+            if object.hasKind(Secret.groupKind), object.json[path: copy] != nil { object.json[path: copy] = nil }
             if clusterScoped.contains(object.groupKind) {
                 object.json["metadata", "namespace"] = nil
             } else if object.namespace.isEmpty, !object.name.isEmpty, let namespace {
@@ -79,7 +82,10 @@ struct ObjectPlacement {
             let message = "\(object.key) differs from the one in layer \(owner), which is the one that is applied"
             warnings.append(layers[layer].warning(.duplicateDefinition, message))
         } else {
-            errors.append((.string(object.key.description), "layer \(owner) already has this object"))
+            let pack = layers[layer].layer.pack?.name
+            let isSamePack = place.layer != layer && pack != nil && pack == layers[place.layer].layer.pack?.name
+            let remedy = isSamePack ? ": give each use of the pack its own pack.releaseNameOverride" : ""
+            errors.append((.string(object.key.description), "layer \(owner) already has this object\(remedy)"))
         }
     }
 

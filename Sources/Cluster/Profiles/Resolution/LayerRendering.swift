@@ -24,7 +24,7 @@ struct LayerRendering {
     init(input: ResolutionInput, layers: [LayerSource], kubernetesVersion: String) {
         self.input = input
         self.layers = layers
-        charts = ChartRendering(results: input.results, kubernetesVersion: kubernetesVersion)
+        charts = ChartRendering(input: input, kubernetesVersion: kubernetesVersion)
     }
 
     /// Collects the objects of the next layer. This is repeated until all results are there, so it does little.
@@ -44,7 +44,7 @@ struct LayerRendering {
                 var source = ObjectSource(title: title, field: manifest.field, objects: objects)
                 source.altered = ObjectSource.flattened([Unstructured(json: tree.masked)])
                 source.isSensitive = tree.isSensitive
-                charts.define(objects)
+                charts.add(source, of: layer)
                 found.append(source)
             }
         }
@@ -70,6 +70,7 @@ struct LayerRendering {
         }
         for index in layers.indices {
             rendered[index].manifests = placement.objects[index]
+            rendered[index].releases = sources[index].compactMap(\.release)
             let images = LayerImages(of: rendered[index], ofPack: Self.images(of: layers[index].pack, among: rendered))
             rendered[index].images = images.names
             warnings += images.warnings.map { layers[index].warning(.imageList, $0) }

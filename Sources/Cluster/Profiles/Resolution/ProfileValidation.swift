@@ -84,17 +84,12 @@ struct ProfileValidation {
 
     private mutating func checkDuplicates() {
         var names: Set<String> = []
-        var packs: Set<String> = []
         for (index, layer) in profile.layers.enumerated() {
             if !names.insert(layer.name).inserted {
                 let message = "the profile already has a layer with this name"
                 report(
                     .duplicateLayer, layer: layer, value: .string(layer.name), field: "spec.layers[\(index)].name",
                     message)
-            }
-            if let pack = layer.pack?.name, !packs.insert(pack).inserted {
-                let message = "the profile already has this pack: a cluster can use a pack only once"
-                report(.duplicatePack, layer: layer, value: .string(pack), field: "spec.layers[\(index)].pack", message)
             }
         }
     }

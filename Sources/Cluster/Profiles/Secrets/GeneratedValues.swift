@@ -41,6 +41,29 @@ struct GeneratedValues {
         /// Whether the text is a certificate or a key in PEM, or that in base64.
         var isPEM: Bool { texts[0].hasPrefix("-----BEGIN") || texts[0].hasPrefix("LS0tLS1CRUdJT") }
 
+        private var pem: String { texts[0].hasPrefix("-") ? texts[0] : isPEM ? texts[0].base64Decoded ?? "" : "" }
+
+        /// The content of the first block of PEM.
+        private var der: [UInt8] {
+            Base64.decode(pem.split(whereSeparator: \.isNewline).dropFirst().prefix { !$0.hasPrefix("-") }.joined())
+                ?? []
+        }
+
+        var isCertificate: Bool { pem.contains("-----BEGIN CERTIFICATE") }
+
+        var isPrivateKey: Bool { !isCertificate && pem.contains("PRIVATE KEY-----") }
+
+        /// Whether this is the key of a certificate. Any other key may encrypt data, and is never replaced.
+        func isKey(of certificate: Place) -> Bool {
+            // An RSA key has its modulus near the start, and an ECDSA key its public point at the end. An Ed25519 key
+            // is too short to have either.
+            let (key, signed) = (der, certificate.der)
+            guard key.count >= 96 else { return true }
+            return signed.contains(key[48..<80]) || signed.contains(key.suffix(32))
+        }
+
+        var generationKeys: [String] { (0..<GeneratedValues.generationLimit).map(key) }
+
         func key(generation: Int) -> String {
             "generated-" + SHA256Digest.hexadecimal(of: Array("\(generation) \(name)".utf8)).prefix(24)
         }
@@ -54,8 +77,10 @@ struct GeneratedValues {
     /// The other places, each with a text that has markers for the original values.
     private var composites: [(place: Place, template: String)] = []
 
-    /// - Parameter stored: The entries of the layer's Secret.
-    init(places: [Place], stored: [String: String]) {
+    /// - Parameters:
+    ///   - stored: The entries of the layer's Secret.
+    ///   - isCurrent: Whether a stored certificate or key may stay in its place.
+    init(places: [Place], stored: [String: String], isCurrent: (Place, String) -> Bool) {
         let groups = Dictionary(grouping: places, by: \.texts).values.map { $0.sorted { $0.name < $1.name } }
         var originalGroups: [[Place]] = []
         for group in groups.sorted(by: { $0[0].order < $1[0].order }) {
@@ -68,9 +93,14 @@ struct GeneratedValues {
                 originalGroups.append(group)
             }
         }
-        let current = Self.generation(of: originalGroups.filter { $0[0].isPEM }, stored: stored)
+        let certificates = originalGroups.map { $0[0] }.filter(\.isCertificate)
+        let isRenewed = { (group: [Place]) in
+            group[0].isPEM && (!group[0].isPrivateKey || certificates.contains(where: group[0].isKey))
+        }
+        let renewed = originalGroups.filter(isRenewed)
+        let current = Self.generation(of: renewed, stored: stored, isCurrent)
         for (index, group) in originalGroups.enumerated() {
-            let generation = group[0].isPEM ? current : 0
+            let generation = isRenewed(group) ? current : 0
             let owner = group.firstIndex { stored[$0.key(generation: generation)] != nil } ?? 0
             originals.append((group[owner], group[owner].key(generation: generation)))
             composites += group.indices.filter { $0 != owner }.map { (group[$0], Self.marker(index, "text")) }
@@ -104,12 +134,20 @@ struct GeneratedValues {
         }
     }
 
-    /// Returns the stored set of certificates that is complete, or else an unused one. A certificate that a chart adds
+    /// Returns the stored set of certificates that is complete and current, or else an unused one. A new certificate
     /// is signed by the CA of its own run, so all others have to be replaced with it.
-    private static func generation(of groups: [[Place]], stored: [String: String]) -> Int {
+    private static func generation(
+        of groups: [[Place]], stored: [String: String], _ isCurrent: (Place, String) -> Bool
+    ) -> Int {
         let counts = (0..<generationLimit).map { generation in
             groups.count { group in group.contains { stored[$0.key(generation: generation)] != nil } }
         }
-        return counts.lastIndex(of: groups.count) ?? counts.firstIndex(of: 0) ?? 0
+        let usable = counts.indices.last { generation in
+            counts[generation] == groups.count
+                && groups.joined().allSatisfy { place in
+                    stored[place.key(generation: generation)].map { isCurrent(place, $0) } ?? true
+                }
+        }
+        return usable ?? counts.firstIndex(of: 0) ?? 0
     }
 }

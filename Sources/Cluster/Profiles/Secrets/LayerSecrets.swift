@@ -9,6 +9,9 @@ struct LayerSecrets {
     private let layer: LayerSource
     private let fingerprints: Fingerprints
     private let cluster: EdgeCluster
+    private let renewalsDueBy: Timestamp?
+    /// The entries that the cluster uses now.
+    private let runningKeys: [String]
     private var stored: [String: String] = [:]
     /// The places in the current source that cannot have a secret value.
     private var refusedPlaces: [String] = []
@@ -24,8 +27,13 @@ struct LayerSecrets {
             input.secrets.first { $0.name == name }
         }
         cluster = input.cluster
-        // A layer that is renamed keeps what its charts have generated.
-        let former = input.running?.layers.first { $0.pack != nil && $0.pack == layer.layer.pack?.name }?.name
+        renewalsDueBy = input.renewalsDueBy
+        // A layer that is renamed keeps what its charts have generated. A further use of its pack does not.
+        let names = input.layerNames
+        let running = input.running?.layers.filter { $0.pack != nil && $0.pack == layer.layer.pack?.name } ?? []
+        let predecessor = running.first { $0.name == layer.layer.name } ?? running.first { !names.contains($0.name) }
+        let former = predecessor?.name
+        runningKeys = predecessor?.secretKeys ?? []
         for name in [former, layer.layer.name].compactMap(\.self) {
             let secret = input.secrets.first { $0.name == ObjectName.layerSecret(name, of: input.cluster.name) }
             let keys = ["data", "stringData"].flatMap { secret?.json[$0]?.objectValue?.keys ?? [] }
@@ -35,12 +43,16 @@ struct LayerSecrets {
 
     func key(for text: String) -> String { fingerprints.key(for: text) }
 
-    /// Replaces all secret values of the objects. That is incomplete if it adds a problem or requests a run.
-    mutating func conceal(_ source: inout ObjectSource, charts: inout ChartRendering) {
+    /// Replaces all secret values of the objects. That is incomplete if it adds a problem.
+    ///
+    /// - Returns: `false` if it has to be repeated with the results of new requests.
+    @discardableResult
+    mutating func conceal(_ source: inout ObjectSource, charts: inout ChartRendering) -> Bool {
+        let requestCount = charts.requests.count
         if let request = source.request {
             source.stabilize { key(for: "\(request.archive.digest) \(request.values.encodedText)") }
         }
-        guard let sensitive = concealablePaths(in: source) else { return }
+        guard let sensitive = concealablePaths(in: source) else { return true }
         let checksums = noteExposure(of: sensitive, in: source)
         concealGenerated(in: &source, charts: &charts)
         for index in source.objects.indices {
@@ -65,6 +77,7 @@ struct LayerSecrets {
             let message = "the layer has \(size) bytes of secret values, but only \(Self.sizeLimit) are allowed"
             problems.append(layer.problem(.revisionTooLarge, field: source.field, message))
         }
+        return charts.requests.count == requestCount
     }
 
     /// Returns the paths that depend on sensitive variables; `nil`, with a problem, unless placeholders can hide all.
@@ -175,12 +188,17 @@ struct LayerSecrets {
 extension LayerSecrets {
     private mutating func concealGenerated(in source: inout ObjectSource, charts: inout ChartRendering) {
         guard var request = source.request, let places = generatedPlaces(in: source), !places.isEmpty else { return }
-        let generated = GeneratedValues(places: places, stored: stored)
+        let requestCount = charts.requests.count
+        let generated = GeneratedValues(places: places, stored: stored) { place, value in
+            isCurrent(value, at: place, charts: &charts)
+        }
+        guard charts.requests.count == requestCount else { return }
         // The runs so far are shared by all clusters, so their values are never used.
         var own: [Unstructured] = []
         if generated.originals.contains(where: { stored[$0.key] == nil }) {
-            request.run = "cluster \(cluster.namespace)/\(cluster.name) \(cluster.uid)"
-            guard let objects = charts.result(of: request, for: source, in: layer) else { return }
+            request.run = "cluster \(cluster.namespace)/\(cluster.name) \(cluster.uid)" + (renewalsDueBy?.rfc3339 ?? "")
+            let run = charts.run(request, of: source)
+            guard let objects = charts.objects(of: run, for: source, in: layer) else { return }
             own = objects
         }
         var values: [String] = []
@@ -190,6 +208,7 @@ extension LayerSecrets {
             }
             values.append(value)
             source.objects[place.object].json[at: place.path] = placeholder(key, for: value)
+            scheduleRenewal(of: value, at: place, key: key, charts: &charts)
             guard place.isPartlyGenerated else { continue }
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(place.commonWords) }
             let message =
@@ -201,6 +220,38 @@ extension LayerSecrets {
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(recipe) }
             source.objects[place.object].json[at: place.path] = placeholder(key(for: recipe), for: string)
         }
+    }
+
+    /// Returns `false` for a stored certificate that is due, or that has other names than the chart now gives it.
+    private func isCurrent(_ value: String, at place: GeneratedValues.Place, charts: inout ChartRendering) -> Bool {
+        let certificates = ([value] + place.texts).map { Self.certificate($0, charts: &charts) }
+        guard let kept = certificates[0] else { return true }
+        if let renewalsDueBy, kept.renewal <= renewalsDueBy { return false }
+        // Names that differ between two runs are random.
+        let (first, second) = (certificates[1]?.names, certificates[2]?.names)
+        return first == nil || first != second || first == kept.names
+    }
+
+    /// Records when a certificate is due, so that the hub resolves the cluster again then.
+    private mutating func scheduleRenewal(
+        of value: String, at place: GeneratedValues.Place, key: String, charts: inout ChartRendering
+    ) {
+        guard let certificate = Self.certificate(value, charts: &charts) else { return }
+        entries[key + ResolutionInput.renewalSuffix] = certificate.renewal.rfc3339
+        guard !runningKeys.contains(key), place.generationKeys.contains(where: runningKeys.contains) else { return }
+        let message = "the certificate in \(place.name) is issued again: it expires soon, or the chart has changed it"
+        warnings.append(layer.warning(.generatedValue, message))
+    }
+
+    /// Describes a certificate in PEM, or that in base64; `nil` for other texts, and until the result is there.
+    private static func certificate(
+        _ value: String, charts: inout ChartRendering
+    ) -> (renewal: Timestamp, names: String)? {
+        let text = value.hasPrefix("-") ? value : value.base64Decoded ?? ""
+        guard text.hasPrefix("-----BEGIN CERTIFICATE"), case .text(let answer)? = charts.result(of: .certificate(text))
+        else { return nil }
+        let lines = answer.split(separator: "\n", maxSplits: 1).map(String.init)
+        return lines.first.flatMap(Timestamp.init(rfc3339:)).map { ($0, lines.last ?? "") }
     }
 
     /// Returns the strings that differ between the two runs; `nil` if something else differs.

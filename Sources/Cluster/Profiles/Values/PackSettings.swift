@@ -66,7 +66,7 @@ struct PackSettings {
     var errors: [FieldError] {
         let types = [
             ("namespace", ["string"]), ("additionalNamespaces", ["object", "array"]), ("namespaceLabels", ["object"]),
-            ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object"]),
+            ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object", "string"]),
         ]
         let typeErrors = types.compactMap { key, allowed -> FieldError? in
             guard let value = json[key], !value.isNull else { return nil }
@@ -81,6 +81,7 @@ struct PackSettings {
 
     func releaseName(of chart: String, in pack: String) -> String {
         if let name = json["releaseNameOverride", chart]?.stringValue { return name }
+        if let name = json["releaseNameOverride"]?.stringValue, !name.isEmpty { return name }
         let name = (chart == pack ? pack : Pack.objectName(pack, chart)).prefix(Self.releaseNameLimit)
         return String(name.reversed().drop { $0 == "-" || $0 == "." }.reversed())
     }

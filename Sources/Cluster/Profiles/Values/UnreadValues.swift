@@ -30,14 +30,16 @@ struct UnreadValues {
         case .addon: readers.append(["pack", PackSettings.installPriority])
         case .cni, .csi: break
         }
-        readers.append(PersistentPaths.valuePath)
+        readers += [PersistentPaths.valuePath, ["pack", "spectrocloud.com/display-name"]]
         if !source.charts.isEmpty || !source.manifests.isEmpty {
             readers += PackSettings.objectKeys.map { ["pack", $0] }
         }
         for chart in source.charts {
             let path = [chart.section.rawValue, chart.name]
-            readers += chart.valueKeys.isEmpty ? [path] : (chart.valueKeys + ["global"]).map { path + [$0] }
-            readers.append(["pack", "releaseNameOverride", chart.name])
+            let keys = (chart.valueKeys + ["global"]).map { path + $0.split(separator: ".").map(String.init) }
+            readers += chart.valueKeys.isEmpty ? [path] : keys
+            let names = ["pack", "releaseNameOverride"]
+            readers.append(source.values[path: names]?.stringValue == nil ? names + [chart.name] : names)
         }
     }
 
@@ -47,12 +49,20 @@ struct UnreadValues {
         return (paths.prefix(Self.limit).map(message) + more).map { source.warning(.unreadValue, $0) }
     }
 
-    private func unread(in tree: JSONValue, at parent: [String]) -> [[String]] {
+    /// - Parameter isRead: Whether a template takes all of `tree`. Then only a name that is nearly a known one counts.
+    private func unread(in tree: JSONValue, at parent: [String], isRead: Bool = false) -> [[String]] {
         (tree.objectValue ?? [:]).flatMap { name, value -> [[String]] in
             let path = parent + [name]
-            if value == source.defaults[path: path] || value == [:] || readers.contains(path) { return [] }
-            guard readers.contains(where: { $0.starts(with: path) }) else { return [path] }
-            return unread(in: value, at: path)
+            if value == source.defaults[path: path] || value == [:] { return [] }
+            guard readers.contains(where: { $0.starts(with: path) }) else {
+                let known = readers.filter { $0.count > parent.count && $0.starts(with: parent) }.map {
+                    $0[parent.count]
+                }
+                // Short names are all alike, unless they have the same letters.
+                let isMistyped = known.contains { name.count > 5 && name.isNear($0) || name.sorted() == $0.sorted() }
+                return !isRead || isMistyped ? [path] : []
+            }
+            return unread(in: value, at: path, isRead: isRead || readers.contains(path))
         }
     }
 
@@ -69,7 +79,7 @@ struct UnreadValues {
         let nearest = Set(below.map { $0[parent.count] }).sorted().map { ($0, name.editDistance(to: $0)) }
             .min { $0.1 < $1.1 }.map { parent + [$0.0] }
         // A common mistake is to write a chart's value at the top, as in Helm.
-        let moved = parent.isEmpty ? readers.first { $0.count == 3 && $0.last == name } : nil
+        let moved = parent.isEmpty ? readers.first { $0.count >= 3 && $0[2] == name }.map { Array($0.prefix(3)) } : nil
         let hint = (moved ?? nearest).map { "; the nearest valid name is \(text($0))" } ?? ""
         return "nothing reads the value \(text(path)), so it has no effect\(hint)"
     }

@@ -12,7 +12,6 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         case layerMissing = "LayerMissing"
         case layerNotAllowed = "LayerNotAllowed"
         case duplicateLayer = "DuplicateLayer"
-        case duplicatePack = "DuplicatePack"
         case packMissing = "PackMissing"
         case packNotFound = "PackNotFound"
         case packLayerMismatch = "PackLayerMismatch"
@@ -82,7 +81,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
     private var errorReason: FieldError.Reason {
         switch reason {
         case .missingVariable, .layerMissing, .packMissing, .imageMissing: .required
-        case .duplicateLayer, .duplicatePack: .duplicate
+        case .duplicateLayer: .duplicate
         case .profileNotFound, .packNotFound, .secretMissing: .notFound
         case .immutableVariable, .networkPackChanged, .storagePackChanged, .distributionChanged, .kubernetesDowngrade,
             .kubernetesMinorSkipped, .layerNotAllowed, .sensitiveValue:

@@ -30,6 +30,21 @@ extension ResolutionInput {
             newestKubernetes: newestKubernetes)
     }
 
+    /// The end of the key of an entry in a layer's Secret that has the time at which a certificate is to be renewed.
+    public static let renewalSuffix = "-renewal"
+
+    /// Sets ``renewalsDueBy``, and returns when the next certificate becomes due.
+    @discardableResult
+    public mutating func noteRenewals(at now: Timestamp) -> Timestamp? {
+        let times = secrets.flatMap { secret in
+            (secret.json["data"]?.objectValue?.keys ?? []).filter { $0.hasSuffix(Self.renewalSuffix) }
+                .compactMap { secret.encodedData[$0].flatMap(Base64.decode) }
+                .compactMap { Timestamp(rfc3339: String(repairing: $0)) }
+        }
+        renewalsDueBy = times.filter { $0 <= now }.max()
+        return times.filter { $0 > now }.min()
+    }
+
     /// The packs that the cluster's profiles name, and that have to be imported from a PackRegistry.
     public var missingPacks: [PackReference] {
         Self.layers(of: cluster, in: profiles).compactMap(\.pack).filter { reference in
@@ -40,6 +55,9 @@ extension ResolutionInput {
             }
         }
     }
+
+    /// The names of the layers of the cluster's profiles.
+    public var layerNames: [String] { Self.layers(of: cluster, in: profiles).map(\.name) }
 
     /// The profiles, packs and Secrets, and the running revision.
     public var objects: [Unstructured] {

@@ -4,6 +4,11 @@ public import CorbelAPI
 public enum ResolutionRequest: Sendable, Hashable {
     /// Yields ``ResolutionResult/objects(_:warnings:)``.
     case chart(ChartRequest)
+    /// The queries of `lookup` that have found nothing in that run. Yields a text with one in each line.
+    case missedLookups(ChartRequest)
+    /// The first certificate of a text in PEM. Yields a text: in the first line the time at which two thirds of its
+    /// validity are over, and then its subject and its names.
+    case certificate(String)
     /// The manifest of a pack that is stored as a blob. Yields ``ResolutionResult/text(_:)``.
     case manifest(BlobReference)
     /// The digest of a system image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
@@ -15,7 +20,7 @@ public enum ResolutionRequest: Sendable, Hashable {
     public var resolvesTag: Bool {
         switch self {
         case .systemImageDigest, .kubernetesImageDigest: true
-        case .chart, .manifest: false
+        case .chart, .missedLookups, .certificate, .manifest: false
         }
     }
 }
@@ -37,13 +42,17 @@ public struct ChartRequest: Sendable, Hashable {
     public var namespace: String
     /// The Kubernetes version, without a leading v.
     public var kubernetesVersion: String
-    /// What the chart finds in `.Capabilities.APIVersions` in addition to Helm's defaults, sorted.
+    /// What the chart finds in `.Capabilities.APIVersions`, sorted.
     public var apiVersions: [String]
     /// The values, with macros expanded. They may contain the values of sensitive variables.
     public var values: JSONValue
     /// Distinguishes runs with the same input. Equal requests share one result, even across clusters, and a chart that
     /// generates passwords or certificates has another result in every run.
     public var run: String
+    /// `.Release.Revision`. From 2 on, the chart is rendered for an upgrade.
+    public var revision = 1
+    /// What `lookup` returns, by `APIVERSION|KIND|NAMESPACE|NAME`. The objects may have secret values.
+    public var lookups: JSONObject = [:]
 
     public init(
         archive: BlobReference, releaseName: String, namespace: String, kubernetesVersion: String,

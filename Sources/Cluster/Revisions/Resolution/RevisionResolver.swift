@@ -45,6 +45,9 @@ public struct ResolutionInput: Sendable, Hashable {
     public var results: [ResolutionRequest: ResolutionResult] = [:]
     /// The hub's key for the fingerprints that identify secret values in a revision.
     public var fingerprintKey: [UInt8] = []
+    /// The certificates that charts have generated are renewed if they were due by this time. It is not the current
+    /// time, so that the input changes only when one becomes due.
+    public var renewalsDueBy: Timestamp?
 
     public init(
         cluster: EdgeCluster, profiles: [ClusterProfile], packs: [Pack], secrets: [Secret] = [],

@@ -77,7 +77,9 @@ public struct PaletteProfile: Sendable {
     // MARK: - Layers
 
     private mutating func addLayer(_ pack: JSONValue) {
-        let name = pack.text("name") ?? ""
+        // Palette names each further use of a pack ALIAS--PACK.
+        let parts = (pack.text("name") ?? "").split(separator: "--", maxSplits: 1).map(String.init)
+        let name = parts.last ?? ""
         guard let type = LayerType(rawValue: pack.text("layer") ?? "addon") else {
             warnings.append("the pack \(name) is left out: there is no layer of type \(pack.text("layer") ?? "")")
             return
@@ -89,7 +91,7 @@ public struct PaletteProfile: Sendable {
             return
         }
         var layer = ProfileLayer()
-        layer.name = renamed("layer", name, besides: profile.layers.map(\.name))
+        layer.name = renamed("layer", parts.first ?? "", besides: profile.layers.map(\.name))
         layer.type = type
         let isChart = origins.contains("helm")
         if let exported = pack.text("values") {
@@ -97,7 +99,7 @@ public struct PaletteProfile: Sendable {
             layer.values = isChart ? Self.nesting(values, under: name) : values
         }
         if pack.text("type") != "manifest" {
-            layer.pack = reference(to: pack, in: isChart ? registry.text("name") : nil, as: layer)
+            layer.pack = reference(to: pack, named: name, in: isChart ? registry.text("name") : nil, as: layer)
         }
         for manifest in pack["manifests"]?.arrayValue ?? [] {
             var text = ManifestText()
@@ -109,9 +111,11 @@ public struct PaletteProfile: Sendable {
         profile.layers.append(layer)
     }
 
-    private mutating func reference(to pack: JSONValue, in registry: String?, as layer: ProfileLayer) -> PackReference {
+    private mutating func reference(
+        to pack: JSONValue, named name: String, in registry: String?, as layer: ProfileLayer
+    ) -> PackReference {
         var reference = PackReference()
-        reference.name = (pack.text("name") ?? "").dnsLabel
+        reference.name = name.dnsLabel
         reference.version = pack.text("version") ?? pack.text("tag") ?? ""
         reference.registry = registry?.dnsLabel
         if let tag = pack.text("tag"), tag.hasSuffix(".x") {

@@ -37,6 +37,7 @@ struct HubResolver: PlanningService {
     private let fulfiller: RequestFulfiller
     private let secret: [UInt8]
     private let workers: Workers
+    private let time: any TimeSource
     private let sharedLayers = SharedLayers()
     /// The valid outcomes of plans, by the digest of their input. ``BackgroundResolver`` keeps those of clusters.
     private let outcomes = SharedCache<String, Outcome>(limit: 64 << 20)
@@ -53,6 +54,7 @@ struct HubResolver: PlanningService {
         self.registry = registry
         self.importer = importer
         self.workers = workers
+        self.time = time
         self.secret = secret
         self.providers = providers
         layers = LayerContentCache(source: registry)
@@ -66,7 +68,9 @@ struct HubResolver: PlanningService {
 
     func resolve(_ request: PlanRequest) async throws -> PlanResolution {
         let registries = Self.registries(of: request)
-        let ofProfiles = try await outcome(of: request.input, importingFrom: registries, onImport: { _ in }).resolution
+        var input = request.input
+        input.noteRenewals(at: time.now)
+        let ofProfiles = try await outcome(of: input, importingFrom: registries, onImport: { _ in }).resolution
         let settings = ResolvedSettings(
             of: request.cluster, in: Snapshot(request.objects),
             fingerprintKey: fingerprintKey(of: request.cluster.namespace),
@@ -178,7 +182,8 @@ struct HubResolver: PlanningService {
         let project = input.cluster.namespace
         var digest = SHA256Digest()
         for json in [input.cluster.json] + input.objects.map(\.json) { digest.update(json.encoded) }
-        let key = digest.hexadecimal + (input.newestKubernetes.map { "\($0)" } ?? "")
+        let key =
+            digest.hexadecimal + (input.newestKubernetes.map { "\($0)" } ?? "") + (input.renewalsDueBy?.rfc3339 ?? "")
         if let known = outcomes[key], try await isCurrent(known, in: project) { return known }
         let outcome = try await compute(input)
         if case .resolved(let resolved) = outcome.resolution {

@@ -4,6 +4,7 @@ import Effects
 import Helm
 import HubRegistry
 import OCI
+import PKI
 import Planning
 import Revisions
 import Workers
@@ -20,6 +21,7 @@ struct RequestFulfiller: Sendable {
 
     private struct Rendering {
         var result: EncodedResult
+        var missedLookups: [String]
         /// The uptime from which the result no longer counts.
         var expiry: Duration?
     }
@@ -66,7 +68,11 @@ struct RequestFulfiller: Sendable {
     private func result(of request: ResolutionRequest, in project: String) async throws -> EncodedResult {
         do {
             switch request {
-            case .chart(let chart): return try await render(ChartKey(project: project, request: chart))
+            case .chart(let chart): return try await render(ChartKey(project: project, request: chart)).result
+            case .missedLookups(let chart):
+                let queries = try await render(ChartKey(project: project, request: chart)).missedLookups
+                return .text(Array(queries.joined(separator: "\n").utf8))
+            case .certificate(let text): return Self.description(ofCertificate: text)
             case .manifest(let blob):
                 return .text(try await registry.bytes(of: blob, in: project))
             case .systemImageDigest(let reference): return try await digest(of: reference, .systemImage, in: project)
@@ -78,28 +84,42 @@ struct RequestFulfiller: Sendable {
         }
     }
 
-    private func render(_ key: ChartKey) async throws -> EncodedResult {
+    private func render(_ key: ChartKey) async throws -> Rendering {
         if let expiry = renderings[key]?.expiry, expiry < time.uptime { renderings.remove(key) }
         let chart = key.request
-        let release = Helm.Release(
-            name: chart.releaseName, namespace: chart.namespace, kubernetesVersion: chart.kubernetesVersion,
-            apiVersions: chart.apiVersions, values: chart.values)
-        let rendering = try await renderings.value(for: key) {
+        return try await renderings.value(for: key) {
             let tenant = TenantName(ofProject: key.project).rawValue
             _ = await helmRuns.enter(tenant)
             defer { helmRuns.leave(tenant) }
+            var release = Helm.Release(
+                name: chart.releaseName, namespace: chart.namespace, kubernetesVersion: chart.kubernetesVersion,
+                apiVersions: chart.apiVersions, values: chart.values)
+            (release.revision, release.lookups) = (chart.revision, chart.lookups)
             let archive = try await registry.bytes(of: chart.archive, in: key.project)
-            let keyBytes = chart.values.footprint
+            let keyBytes = chart.values.footprint + JSONValue.object(chart.lookups).footprint
+            var missed: [String] = []
             do {
                 let (objects, warnings) = try await helm.render(
-                    release, archive: archive, workers: workers.serving(key.project))
-                return (Rendering(result: .objects(objects, warnings: warnings)), keyBytes + objects.count)
+                    release, archive: archive, workers: workers.serving(key.project)
+                ) { missed.append($0) }
+                let rendering = Rendering(result: .objects(objects, warnings: warnings), missedLookups: missed)
+                return (rendering, keyBytes + objects.count)
             } catch let error as StatusError where error.reason == .invalid || error.reason == .timeout {
                 let expiry = error.reason == .timeout ? time.uptime + Self.timeoutMemory : nil
-                return (Rendering(result: .failure(error.message), expiry: expiry), keyBytes)
+                return (Rendering(result: .failure(error.message), missedLookups: missed, expiry: expiry), keyBytes)
             }
         }
-        return rendering.result
+    }
+
+    /// A certificate that cannot be read has an empty description. A failure would make the hub try again and again.
+    private static func description(ofCertificate text: String) -> EncodedResult {
+        let footer = "-----END CERTIFICATE-----"
+        guard let end = text.firstRange(of: footer)?.upperBound,
+            let certificate = try? CertificateInfo(pem: PEM(text: String(text[..<end]) + "\n"))
+        else { return .text([]) }
+        let (start, expiry) = (certificate.validity.notBefore, certificate.validity.notAfter)
+        let names = (certificate.dnsNames + certificate.addresses).sorted().joined(separator: ", ")
+        return .text(Array("\((expiry - (expiry - start) / 3).rfc3339)\n\(certificate.subject) \(names)".utf8))
     }
 
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {

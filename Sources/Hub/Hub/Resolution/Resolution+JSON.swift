@@ -29,6 +29,7 @@ extension ResolutionInput {
         ]
         json["running"] = running?.json
         json["newestKubernetes"] = newestKubernetes.map { .string("\($0)") }
+        json["renewalsDueBy"] = renewalsDueBy.map { .string($0.rfc3339) }
         return json
     }
 
@@ -39,6 +40,7 @@ extension ResolutionInput {
             packs: json.list("packs").map { Pack(json: $0) }, secrets: json.list("secrets").map { Secret(json: $0) },
             running: json["running"].map { ClusterRevision(json: $0) },
             newestKubernetes: SemanticVersion(json.text("newestKubernetes")))
+        renewalsDueBy = Timestamp(rfc3339: json.text("renewalsDueBy"))
         fingerprintKey = Base64.decode(json.text("fingerprintKey")) ?? []
     }
 }
@@ -82,12 +84,9 @@ extension ResolutionRequest {
         case .manifest(let blob): ["manifest": blob.json]
         case .systemImageDigest(let reference): ["systemImage": .string(reference)]
         case .kubernetesImageDigest(let reference): ["kubernetesImage": .string(reference)]
-        case .chart(let chart):
-            [
-                "chart": chart.archive.json, "release": .string(chart.releaseName),
-                "namespace": .string(chart.namespace), "kubernetes": .string(chart.kubernetesVersion),
-                "apiVersions": JSONValue(chart.apiVersions), "values": chart.values, "run": .string(chart.run),
-            ]
+        case .certificate(let text): ["certificate": .string(text)]
+        case .chart(let chart): chart.json
+        case .missedLookups(let chart): ["missedLookups": chart.json]
         }
     }
 
@@ -98,14 +97,32 @@ extension ResolutionRequest {
             self = .systemImageDigest(reference: reference)
         } else if let reference = json["kubernetesImage"]?.stringValue {
             self = .kubernetesImageDigest(reference: reference)
+        } else if let text = json["certificate"]?.stringValue {
+            self = .certificate(text)
+        } else if let chart = json["missedLookups"] {
+            self = .missedLookups(ChartRequest(json: chart))
         } else {
-            self = .chart(
-                ChartRequest(
-                    archive: BlobReference(json: json["chart"] ?? [:]), releaseName: json.text("release"),
-                    namespace: json.text("namespace"), kubernetesVersion: json.text("kubernetes"),
-                    apiVersions: json["apiVersions"]?.stringList ?? [], values: json["values"] ?? [:],
-                    run: json.text("run")))
+            self = .chart(ChartRequest(json: json))
         }
+    }
+}
+
+extension ChartRequest {
+    fileprivate var json: JSONValue {
+        [
+            "chart": archive.json, "release": .string(releaseName), "namespace": .string(namespace),
+            "kubernetes": .string(kubernetesVersion), "apiVersions": JSONValue(apiVersions), "values": values,
+            "run": .string(run), "revision": JSONValue(revision), "lookups": .object(lookups),
+        ]
+    }
+
+    fileprivate init(json: JSONValue) {
+        self.init(
+            archive: BlobReference(json: json["chart"] ?? [:]), releaseName: json.text("release"),
+            namespace: json.text("namespace"), kubernetesVersion: json.text("kubernetes"),
+            apiVersions: json["apiVersions"]?.stringList ?? [], values: json["values"] ?? [:], run: json.text("run"))
+        revision = json["revision"]?.intValue ?? 1
+        lookups = json["lookups"]?.objectValue ?? [:]
     }
 }
 
