@@ -77,6 +77,22 @@ struct ForecastTextTests {
         #expect(text.isSafe == words.hasPrefix("safe"))
     }
 
+    @Test("The remaining time counts from the host that finished last")
+    func estimatesRemainder() {
+        let start = Timestamp(seconds: 1_767_225_600)
+        var running = update { $0["hosts"] = [["name": "a", "endSeconds": Self.short]] }
+        func remainder(after seconds: Int) -> String? {
+            ForecastText(update: running).remainder(at: start + .seconds(seconds))
+        }
+        running.json["status"] = ["phase": "Progressing", "startedAt": .string(start.rfc3339)]
+        #expect(remainder(after: 20) == "about 2m9s left")
+        #expect(remainder(after: 200) == "taking longer than forecast")
+        running.json["status", "hosts"] = [["name": "a", "completedAt": .string((start + .seconds(191)).rfc3339)]]
+        #expect(remainder(after: 200) == "about 1m40s left")
+        running.phase = .paused
+        #expect(remainder(after: 200) == nil)
+    }
+
     @Test("An update without a forecast says why, or nothing once it has finished")
     func explainsMissingForecast() {
         var refused = Samples.update()

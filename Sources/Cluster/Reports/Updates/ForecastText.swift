@@ -31,6 +31,25 @@ public struct ForecastText: Sendable {
         return time + parts.compactMap(\.self).joined(separator: "; ")
     }
 
+    /// Returns how long a progressing update still takes, such as `about 2m10s left`; `nil` for other updates.
+    ///
+    /// The forecast counts from the host that finished last, so an early delay does not shorten the estimate.
+    public func remainder(at now: Timestamp) -> String? {
+        guard update.phase == .progressing, let forecast, let total = forecast.total, let start = update.startedAt
+        else { return nil }
+        let milestones = update.hostStatuses.compactMap { status -> (actual: Timestamp, expected: Duration)? in
+            guard let actual = status.completedAt,
+                let end = forecast.hosts.first(where: { $0.name == status.name })?.end
+            else { return nil }
+            return (actual, end.typical)
+        }
+        // Hosts may finish in another order than the forecast has, so the two maxima are taken apart.
+        let elapsed = now - (milestones.map(\.actual).max() ?? start)
+        let left = total.typical - (milestones.map(\.expected).max() ?? .zero) - max(elapsed, .zero)
+        guard left >= .seconds(1) else { return "taking longer than forecast" }
+        return "about \(Duration.seconds(left.components.seconds).goNotation) left"
+    }
+
     private static func verdict(_ forecast: ForecastRecord) -> String {
         guard forecast.ending == .completes else {
             let why = forecast.message.map { ": " + $0 } ?? ""

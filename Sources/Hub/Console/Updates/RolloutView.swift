@@ -31,11 +31,12 @@ struct RolloutView {
         return "Approved by \(TenantName.shortName(ofUser: approver))\(time)"
     }
 
-    /// The expected duration, followed by the actual one once it is known.
+    /// The expected duration, followed by the remaining time or the actual duration.
     private var timing: String {
         let expected = ForecastRecord(of: update)?.total.map { "The forecast is \($0.text)." }
         let actual = ForecastCalibration(of: update).map { "It took \($0.total.actual.goNotation)." }
-        return [expected, actual].compactMap(\.self).joined(separator: " ")
+        let remainder = ForecastText(update: update).remainder(at: now).map { "Now: \($0)." }
+        return [expected, remainder, actual].compactMap(\.self).joined(separator: " ")
     }
 
     private var hosts: HTML {

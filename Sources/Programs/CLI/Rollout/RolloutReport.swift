@@ -38,8 +38,9 @@ struct RolloutReport: Sendable {
     }
 
     var text: String {
+        let remainder = ForecastText(update: update).remainder(at: now).map { ", \($0)" } ?? ""
         let header = """
-            Update \(update.name) of \(update.clusterName): \(update.phaseText)
+            Update \(update.name) of \(update.clusterName): \(update.phaseText)\(remainder)
             \(update.fromRevision) -> \(update.toRevision), impact \(update.plan.impact.rawValue)
 
             """
