@@ -44,6 +44,18 @@ data:
   tls.key: {{ $pair.Key | b64enc }}
   token: {{ genPrivateKey "ecdsa" | b64enc }}
 """
+HASHES = """
+apiVersion: v1
+kind: Secret
+metadata: {name: logins}
+stringData:
+  htpasswd: {{ htpasswd .Values.user .Values.password | quote }}
+  bcrypt: {{ .Values.password | bcrypt | quote }}
+  token: {{ randAlphaNum 20 | quote }}
+  settings: |
+    user = {{ .Values.user }}
+    key = {{ randAlphaNum 20 }}
+"""
 
 
 class Kiosk:
@@ -91,8 +103,9 @@ class Kiosk:
                 continue
             text = self.kubectl("get", "--raw", f"/v2/default/content/blobs/{layer['content']['digest']}")
             entries = self.kubectl.json("get", "secret", f"kiosk.layer.{layer['layer']}")["data"]
-            text = re.sub(r"\{\{ \.corbel\.secret\.(\S+) }}", lambda key: decoded(entries[key[1]]), text)
-            found |= {item["metadata"]["name"]: item for item in json.loads(text)["manifests"]}
+            text = re.sub(r"\{\{ \.corbel\.secret\.(\S+) }}",
+                          lambda key: json.dumps(decoded(entries[key[1]]))[1:-1], json.dumps(json.loads(text)["manifests"]))
+            found |= {item["metadata"]["name"]: item for item in json.loads(text)}
         return found
 
 
@@ -125,6 +138,33 @@ def test_lookup_and_release_follow_the_revisions(kiosk):
     second = kiosk.objects()
     assert second.pop("cache-upgraded")["data"] == {"number": "2"} and second == first
     assert "the nearest valid name is charts.login.size.memory" in plan and password not in plan
+
+
+def test_hashes_and_files_follow_their_values(kiosk):
+    def logins(generation=None, **values) -> tuple[dict, str]:
+        pack = {"namespace": "shop", "generation": generation}
+        plan = kiosk.apply(stack.layer("logins", "addon", "logins", {"pack": pack, "charts": {"logins": values}}))
+        return kiosk.objects()["logins"]["stringData"], plan
+
+    def accepts(hashed: str, password: str) -> bool:
+        return subprocess.run(["perl", "-e", "exit(crypt($ARGV[1], $ARGV[0]) ne $ARGV[0])", hashed,
+                               password]).returncode == 0
+
+    kiosk.push("logins", HASHES, "{user: ann, password: first-word}")
+    first, _ = logins()
+    assert accepts(first["bcrypt"], "first-word") and accepts(first["htpasswd"].removeprefix("ann:"), "first-word")
+
+    second, plan = logins(password="second-word")
+    assert accepts(second["bcrypt"], "second-word") and accepts(second["htpasswd"].removeprefix("ann:"), "second-word")
+    assert second["token"] == first["token"] and "pack.generation" not in plan
+
+    third, _ = logins(password="second-word", user="bob")
+    assert third["htpasswd"].startswith("bob:") and third["bcrypt"] == second["bcrypt"]
+    assert third["settings"] == first["settings"].replace("user = ann", "user = bob")
+
+    fourth, plan = logins(generation=2, password="second-word", user="bob")
+    assert fourth["token"] != first["token"] and fourth["settings"] != third["settings"]
+    assert "pack.generation has changed" in plan
 
 
 def test_a_certificate_follows_its_name_and_is_renewed(kiosk):

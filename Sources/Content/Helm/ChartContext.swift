@@ -9,6 +9,11 @@ enum ChartContext {
     /// Helm starts with the template that has the most directories.
     static let path = "chart/templates/" + String(repeating: "z/", count: 100) + "corbel.yaml"
     private static let marker = "corbel-lookup:"
+    /// The functions whose calls go to a template, each with the pipeline that takes the list of the arguments.
+    private static let redirections = [
+        "lookup": #"include "corbel.lookup" | fromJson"#, "bcrypt": #"include "corbel.bcrypt""#,
+        "htpasswd": #"include "corbel.htpasswd""#,
+    ]
 
     /// Returns the template at ``path``.
     ///
@@ -19,7 +24,13 @@ enum ChartContext {
         // Helm appends the given versions to its own. Only a slice of that list keeps the method `Has`.
         let count = release.apiVersions.count
         let versions = count == 0 ? ".APIVersions" : "slice .APIVersions (sub (len .APIVersions) \(count) | int)"
+        let (bcrypt, htpasswd) =
+            release.omitsSalts
+            ? ("sha256sum (first .)", #"print (first .) ":" (sha256sum (last .))"#)
+            : ("bcrypt (first .)", "htpasswd (first .) (last .)")
         return """
+            {{- define "corbel.bcrypt" }}{{ \(bcrypt) }}{{ end -}}
+            {{- define "corbel.htpasswd" }}{{ \(htpasswd) }}{{ end -}}
             {{- define "corbel.lookup" -}}
             {{- $answers := b64dec "\(answers)" | fromJson -}}
             {{- $query := join "|" . -}}
@@ -46,11 +57,10 @@ enum ChartContext {
         return Base64.decode(String(message[start...].prefix { $0 != "." })).map { String(repairing: $0) }
     }
 
-    /// Returns a template with each `lookup ARGUMENTS` replaced by a pipeline through `corbel.lookup`. No line moves.
+    /// Returns a template with each call of one of ``redirections`` replaced by its pipeline. No line moves.
     ///
     /// `.Capabilities.KubeVersion` is redirected to Helm's own, whose copy would lack its methods.
     static func redirecting(_ template: [UInt8]) -> [UInt8] {
-        let name = Array("lookup".utf8)
         var (rest, output) = (template[...], [UInt8]())
         func copy(through end: String, skipping count: Int, honouringEscapes: Bool = false) {
             var index = min(rest.startIndex + count, rest.endIndex)
@@ -64,31 +74,37 @@ enum ChartContext {
         func isWord(_ byte: UInt8?) -> Bool {
             byte.map { Character(UnicodeScalar($0)) }.map { $0.isLetter || $0.isNumber || "_.$".contains($0) } ?? false
         }
-        guard template.contains(name) || template.contains("KubeVersion".utf8) else { return template }
+        let used = redirections.filter { template.contains($0.key.utf8) }
+        guard !used.isEmpty || template.contains("KubeVersion".utf8) else { return template }
+        func startsCall(of name: String) -> Bool {
+            rest.starts(with: name.utf8) && !isWord(output.last) && !isWord(rest.dropFirst(name.utf8.count).first)
+        }
         while !rest.isEmpty {
             copy(through: "{{", skipping: 0)
-            // For each open parenthesis, whether the command in it is a call of lookup.
-            var calls = [false]
+            // For each open parenthesis, the pipeline that has to follow the command in it.
+            var calls: [String?] = [nil]
             while let byte = rest.first {
                 let isEnd = rest.starts(with: "}}".utf8) || rest.starts(with: "-}}".utf8)
-                if isEnd || byte == UInt8(ascii: ")") || byte == UInt8(ascii: "|"), calls.last == true {
-                    output += #" | include "corbel.lookup" | fromJson "#.utf8
-                    calls[calls.count - 1] = false
+                if isEnd || byte == UInt8(ascii: ")") || byte == UInt8(ascii: "|"),
+                    let pipeline = calls[calls.count - 1]
+                {
+                    output += " | \(pipeline) ".utf8
+                    calls[calls.count - 1] = nil
                 }
                 if isEnd { break }
                 if rest.starts(with: "/*".utf8) {
                     copy(through: "*/", skipping: 2)
                 } else if "\"'`".utf8.contains(byte) {
                     copy(through: String(UnicodeScalar(byte)), skipping: 1, honouringEscapes: byte != UInt8(ascii: "`"))
-                } else if rest.starts(with: name), !isWord(output.last), !isWord(rest.dropFirst(name.count).first) {
+                } else if let (name, pipeline) = used.first(where: { startsCall(of: $0.key) }) {
                     output += "list".utf8
-                    rest = rest.dropFirst(name.count)
-                    calls[calls.count - 1] = true
+                    rest = rest.dropFirst(name.utf8.count)
+                    calls[calls.count - 1] = pipeline
                 } else if rest.starts(with: ".Capabilities.KubeVersion".utf8) {
                     output += ".Capabilities.Helm".utf8
                     rest = rest.dropFirst(".Capabilities".utf8.count)
                 } else {
-                    if byte == UInt8(ascii: "(") { calls.append(false) }
+                    if byte == UInt8(ascii: "(") { calls.append(nil) }
                     if byte == UInt8(ascii: ")"), calls.count > 1 { calls.removeLast() }
                     output.append(rest.removeFirst())
                 }

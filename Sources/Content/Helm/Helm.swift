@@ -23,6 +23,8 @@ public struct Helm: Sendable {
         public var revision = 1
         /// What `lookup` returns, by `APIVERSION|KIND|NAMESPACE|NAME`. Other queries find nothing.
         public var lookups: JSONObject = [:]
+        /// Whether `bcrypt` and `htpasswd` return a digest without a salt, which is the same in each run.
+        public var omitsSalts = false
 
         public init(
             name: String, namespace: String, kubernetesVersion: String, apiVersions: [String] = [],

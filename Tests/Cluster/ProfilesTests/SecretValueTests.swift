@@ -165,6 +165,48 @@ struct SecretValueTests {
         #expect(moved[1]["data", "ca"] == filled(first)[0]["data", "ca"])
     }
 
+    @Test("A salted hash stays until its password changes")
+    func hashFollowsItsPassword() throws {
+        func hashing(_ password: String, seed: String) -> StackFixture {
+            .chart { request in
+                let hash = request.omitsSalts ? password : "$2a$\(seed)-\(request.run.prefix(7))-\(password)"
+                return StackFixture.object("v1", "Secret", "s", "stringData: {login: 'admin:\(hash)'}")
+            }
+        }
+        let first = try #require(hashing("old", seed: "a").resolved)
+        #expect(storing(first, in: hashing("old", seed: "b")).resolved == first)
+        #expect(!first.warnings.contains { $0.message.contains("first content") })
+        let next = try #require(storing(first, in: hashing("new", seed: "b")).resolved)
+        #expect(filled(next)[0]["stringData", "login"] == "admin:$2a$b-cluster-new")
+        #expect(next.spec != first.spec)
+    }
+
+    @Test("A file keeps its random lines while the other lines change")
+    func fileFollowsItsValues() throws {
+        func writing(_ lines: String, seed: String) -> StackFixture {
+            .chart { request in
+                let run = "\(seed)-\(request.run.prefix(7))-run"
+                let file = Self.encoded("\(lines)\nkey = 1\(run)\nkey = 2\(run)\n")
+                return StackFixture.object("v1", "Secret", "s", "data: {file: '\(file)', copy: '\(file)'}")
+            }
+        }
+        let first = try #require(writing("port = 1", seed: "a").resolved)
+        #expect(storing(first, in: writing("port = 1", seed: "b")).resolved == first)
+        let next = try #require(storing(first, in: writing("port = 2\ntls = on", seed: "b")).resolved)
+        let file = JSONValue.string(Self.encoded("port = 2\ntls = on\nkey = 1a-cluster-run\nkey = 2a-cluster-run\n"))
+        #expect(filled(next)[0]["data"] == ["file": file, "copy": file])
+    }
+
+    @Test("A new pack.generation replaces the passwords once")
+    func regeneratesOnRequest() throws {
+        let first = try #require(generating("a").resolved)
+        let asked = storing(first, in: generating("b")).with { $0.addOnValues = "pack: {generation: 2}" }
+        let next = try #require(asked.resolved, "\(asked.problems)")
+        #expect(filled(next)[1]["data", "url"] == "u:pw-b-cluster-run@db")
+        let later = storing(next, in: generating("c")).with { $0.addOnValues = asked.addOnValues }
+        #expect(later.resolved == next)
+    }
+
     @Test("A certificate that a chart adds replaces the others, since it needs their CA, but no password")
     func replacesCertificatesTogether() throws {
         let first = try #require(generating("a").resolved)

@@ -17,6 +17,10 @@ struct GeneratedValues {
         var isEncoded = false
         /// The text in each of the two runs.
         var texts: [String]
+        /// What else the key follows from, so that the string is generated again when one of these changes.
+        var inputs: [String] = []
+        /// Whether the string differs only by the salts of hashes. Then ``inputs`` covers all that it is made of.
+        var isDerived = false
 
         init(object: Int, path: ValuePath, name: String, strings: [String], isSecretData: Bool) {
             (self.object, self.path, self.name, texts) = (object, path, name, strings)
@@ -29,7 +33,33 @@ struct GeneratedValues {
 
         /// Whether the text is a hash of a password or a whole file, which depend on the values too.
         var isPartlyGenerated: Bool {
-            !isPEM && (texts[0].contains("$2a$") || texts[0].contains("\n") || texts[0].contains("://"))
+            !isPEM && !isDerived && (hasHash || texts[0].contains("\n") || texts[0].contains("://"))
+        }
+
+        /// Whether the text has a result of `bcrypt` or `htpasswd`.
+        var hasHash: Bool { texts[0].contains("$2a$") }
+
+        /// Returns a file as the chart has it now, but with the lines that have random parts as they were generated.
+        ///
+        /// - Parameter original: The cluster's first content of the file, as it was in its object.
+        /// - Returns: Also the file without the random parts. `nil` unless each such line starts with a name and `:` or
+        ///   `=`, and `original` has as many lines with that name.
+        func updating(_ original: String) -> (string: String, outline: String)? {
+            let files = (texts + [isEncoded ? original.base64Decoded ?? "" : original]).map {
+                $0.split(separator: "\n", omittingEmptySubsequences: false)
+            }
+            let names = files.map { $0.map { line in line.prefix { $0 != ":" && $0 != "=" } } }
+            guard files[0].count > 1, names[0] == names[1] else { return nil }
+            var (lines, outline) = (files[0], files[0])
+            for index in lines.indices where files[0][index] != files[1][index] {
+                let namesakes = names.map { list in list.indices.filter { list[$0] == names[0][index] } }
+                guard namesakes[2].count == namesakes[0].count, let rank = namesakes[0].firstIndex(of: index) else {
+                    return nil
+                }
+                (lines[index], outline[index]) = (files[2][namesakes[2][rank]], names[0][index])
+            }
+            let text = lines.joined(separator: "\n")
+            return (isEncoded ? text.base64Encoded : text, outline.joined(separator: "\n"))
         }
 
         /// The words that are the same in both runs.
@@ -65,7 +95,8 @@ struct GeneratedValues {
         var generationKeys: [String] { (0..<GeneratedValues.generationLimit).map(key) }
 
         func key(generation: Int) -> String {
-            "generated-" + SHA256Digest.hexadecimal(of: Array("\(generation) \(name)".utf8)).prefix(24)
+            let text = (["\(generation) \(name)"] + inputs).joined(separator: "\0")
+            return "generated-" + SHA256Digest.hexadecimal(of: Array(text.utf8)).prefix(24)
         }
     }
 
@@ -109,16 +140,16 @@ struct GeneratedValues {
 
     /// Returns the strings that contain original values.
     ///
-    /// - Parameter values: The cluster's own string for each of ``originals``, as it is in its object.
+    /// - Parameter values: The cluster's own string for each of ``originals``, as it is in its object, and its key.
     /// - Returns: With each string its recipe, which identifies it and does not depend on the values.
-    func composed(of values: [String]) -> [(place: Place, string: String, recipe: String)] {
+    func composed(of values: [(key: String, string: String)]) -> [(place: Place, string: String, recipe: String)] {
         composites.map { place, template in
             var (text, recipe) = (template, "\(place.isEncoded) \(template)")
             for (index, (original, value)) in zip(originals, values).enumerated() {
-                let plain = original.place.isEncoded ? value.base64Decoded ?? "" : value
+                let plain = original.place.isEncoded ? value.string.base64Decoded ?? "" : value.string
                 for (form, string) in [("text", plain), ("base64", plain.base64Encoded)] {
                     text = text.replacing(Self.marker(index, form), with: string)
-                    recipe = recipe.replacing(Self.marker(index, form), with: "\0\(original.key) \(form)\0")
+                    recipe = recipe.replacing(Self.marker(index, form), with: "\0\(value.key) \(form)\0")
                 }
             }
             return (place, place.isEncoded ? text.base64Encoded : text, recipe)

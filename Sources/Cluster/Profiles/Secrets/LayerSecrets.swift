@@ -187,8 +187,11 @@ struct LayerSecrets {
 // The values that charts generate.
 extension LayerSecrets {
     private mutating func concealGenerated(in source: inout ObjectSource, charts: inout ChartRendering) {
-        guard var request = source.request, let places = generatedPlaces(in: source), !places.isEmpty else { return }
+        guard var request = source.request, var places = generatedPlaces(in: source), !places.isEmpty else { return }
         let requestCount = charts.requests.count
+        noteInputsOfHashes(in: &places, of: source, charts: &charts)
+        let regeneration = noteRegeneration()
+        for index in places.indices { places[index].inputs += regeneration }
         let generated = GeneratedValues(places: places, stored: stored) { place, value in
             isCurrent(value, at: place, charts: &charts)
         }
@@ -197,29 +200,69 @@ extension LayerSecrets {
         var own: [Unstructured] = []
         if generated.originals.contains(where: { stored[$0.key] == nil }) {
             request.run = "cluster \(cluster.namespace)/\(cluster.name) \(cluster.uid)" + (renewalsDueBy?.rfc3339 ?? "")
+            request.run += regeneration.joined()
             let run = charts.run(request, of: source)
             guard let objects = charts.objects(of: run, for: source, in: layer) else { return }
             own = objects
         }
-        var values: [String] = []
+        var values: [(key: String, string: String)] = []
         for (place, key) in generated.originals {
             guard let value = stored[key] ?? own.dropFirst(place.object).first?.json[at: place.path]?.stringValue else {
                 return reportUnstable(place.name, in: source)
             }
-            values.append(value)
-            source.objects[place.object].json[at: place.path] = placeholder(key, for: value)
+            entries[key] = value
+            let file = place.isPartlyGenerated ? place.updating(value) : nil
+            let used = file.map { (self.key(for: "\(key) \($0.outline)"), $0.string) } ?? (key, value)
+            values.append(used)
+            source.objects[place.object].json[at: place.path] = placeholder(used.0, for: used.1)
             scheduleRenewal(of: value, at: place, key: key, charts: &charts)
-            guard place.isPartlyGenerated else { continue }
+            guard place.isPartlyGenerated || place.isDerived else { continue }
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(place.commonWords) }
+            if place.isDerived { continue }
+            let kept = file == nil ? "its first content" : "the first content of each line with a random part"
             let message =
-                "the chart generates \(place.name) anew in each run, so the cluster keeps its first content, even if "
-                + "values change that it is made of; to avoid that, set what the chart generates in the values"
+                "the chart generates \(place.name) anew in each run, so the cluster keeps \(kept), even if values "
+                + "change that it is made of; to avoid that, set what the chart generates in the values"
             warnings.append(layer.warning(.generatedValue, message))
         }
         for (place, string, recipe) in generated.composed(of: values) {
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(recipe) }
             source.objects[place.object].json[at: place.path] = placeholder(key(for: recipe), for: string)
         }
+    }
+
+    /// Marks the strings that are the same in two runs without salts, so that a hash follows its password.
+    private func noteInputsOfHashes(
+        in places: inout [GeneratedValues.Place], of source: ObjectSource, charts: inout ChartRendering
+    ) {
+        guard var request = source.request, places.contains(where: \.hasHash) else { return }
+        request.omitsSalts = true
+        let runs = ["first", "second"].map { name in
+            request.run = name
+            return charts.run(request, of: source)?.objects ?? []
+        }
+        for (index, place) in places.enumerated() where place.hasHash {
+            let strings = runs.map { $0.dropFirst(place.object).first?.json[at: place.path]?.stringValue }
+            guard let string = strings[0], string == strings[1] else { continue }
+            (places[index].isDerived, places[index].inputs) = (true, [key(for: string)])
+        }
+    }
+
+    /// Returns the key that stands for `pack.generation`, if that is set, and warns if the cluster runs with another.
+    private mutating func noteRegeneration() -> [String] {
+        let prefix = "generation-"
+        let generation = PackSettings(values: layer.values).generation
+        let keys = generation.map { [prefix + key(for: $0)] } ?? []
+        for key in keys { entries[key] = generation }
+        if runningKeys.contains(where: { $0.hasPrefix("generated-") }),
+            runningKeys.filter({ $0.hasPrefix(prefix) }) != keys
+        {
+            let message =
+                "pack.generation has changed, so all passwords, keys and certificates that the layer's charts generate "
+                + "are replaced; a program that has stored a password, or has encrypted data with a key, may fail"
+            warnings.append(layer.warning(.generatedValue, message))
+        }
+        return keys
     }
 
     /// Returns `false` for a stored certificate that is due, or that has other names than the chart now gives it.

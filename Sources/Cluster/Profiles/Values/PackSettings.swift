@@ -18,6 +18,9 @@ struct PackSettings {
     /// The namespace of the charts' releases, and of objects that name none.
     var namespace: String? { json["namespace"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 } }
 
+    /// Any text or number. The charts generate their passwords and keys again when it changes.
+    var generation: String? { json["generation"].flatMap { $0.isNull ? nil : $0.interpolated } }
+
     /// The namespaces that the layer needs.
     var namespaces: [String] {
         let additional = json["additionalNamespaces"]
@@ -67,6 +70,7 @@ struct PackSettings {
         let types = [
             ("namespace", ["string"]), ("additionalNamespaces", ["object", "array"]), ("namespaceLabels", ["object"]),
             ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object", "string"]),
+            ("generation", ["string", "integer"]),
         ]
         let typeErrors = types.compactMap { key, allowed -> FieldError? in
             guard let value = json[key], !value.isNull else { return nil }

@@ -34,6 +34,7 @@ struct UnreadValues {
         if !source.charts.isEmpty || !source.manifests.isEmpty {
             readers += PackSettings.objectKeys.map { ["pack", $0] }
         }
+        if !source.charts.isEmpty { readers.append(["pack", "generation"]) }
         for chart in source.charts {
             let path = [chart.section.rawValue, chart.name]
             let keys = (chart.valueKeys + ["global"]).map { path + $0.split(separator: ".").map(String.init) }

@@ -53,6 +53,9 @@ public struct ChartRequest: Sendable, Hashable {
     public var revision = 1
     /// What `lookup` returns, by `APIVERSION|KIND|NAMESPACE|NAME`. The objects may have secret values.
     public var lookups: JSONObject = [:]
+    /// Whether `bcrypt` and `htpasswd` use no salt, which shows what depends on their inputs. Such objects are only
+    /// compared, and never applied.
+    public var omitsSalts = false
 
     public init(
         archive: BlobReference, releaseName: String, namespace: String, kubernetesVersion: String,

@@ -94,7 +94,7 @@ struct RequestFulfiller: Sendable {
             var release = Helm.Release(
                 name: chart.releaseName, namespace: chart.namespace, kubernetesVersion: chart.kubernetesVersion,
                 apiVersions: chart.apiVersions, values: chart.values)
-            (release.revision, release.lookups) = (chart.revision, chart.lookups)
+            (release.revision, release.lookups, release.omitsSalts) = (chart.revision, chart.lookups, chart.omitsSalts)
             let archive = try await registry.bytes(of: chart.archive, in: key.project)
             let keyBytes = chart.values.footprint + JSONValue.object(chart.lookups).footprint
             var missed: [String] = []

@@ -113,6 +113,7 @@ extension ChartRequest {
             "chart": archive.json, "release": .string(releaseName), "namespace": .string(namespace),
             "kubernetes": .string(kubernetesVersion), "apiVersions": JSONValue(apiVersions), "values": values,
             "run": .string(run), "revision": JSONValue(revision), "lookups": .object(lookups),
+            "omitsSalts": .bool(omitsSalts),
         ]
     }
 
@@ -123,6 +124,7 @@ extension ChartRequest {
             apiVersions: json["apiVersions"]?.stringList ?? [], values: json["values"] ?? [:], run: json.text("run"))
         revision = json["revision"]?.intValue ?? 1
         lookups = json["lookups"]?.objectValue ?? [:]
+        omitsSalts = json["omitsSalts"] == true
     }
 }
 
