@@ -159,7 +159,7 @@ CORPUS_PYTHON := PYTHONPATH=Tests/Support:Tests/Conformance $(PYTHONS)/Corpus/bi
 directory-%:
 	@[ -d '$($*)' ] || { echo 'error: name a directory with $*=DIR; see docs/development/conformance.md' >&2; exit 1; }
 
-corpus: directory-PACKS install-corpus debug-corbel ## tries the Palette packs in PACKS=DIR on a hub and kube-apiserver
+corpus: directory-PACKS install-corpus debug-corbel ## compares the Palette packs in PACKS=DIR with helm install
 	$(CORPUS_PYTHON) Tests/Corpus/corpus.py '$(PACKS)' "$$(. Tools/install; echo $$TEST_KUBERNETES)" --only '$(ONLY)'
 
 stack: directory-PACKS install-corpus debug-corbel ## the same for examples/, with their charts in PACKS=DIR

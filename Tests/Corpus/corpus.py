@@ -1,19 +1,22 @@
 """Tries every Palette pack below a directory, such as a checkout of spectrocloud/pack-central. `make corpus` runs it.
 
 Each pack gets a hub of its own. It is pushed, planned and applied with its default values, together with the packs
-that it requires. A kube-apiserver then checks the objects of the revision."""
+that it requires. A kube-apiserver then checks the objects of the revision, and they are compared with those of
+`helm install`."""
 
 import argparse
 import json
 import re
-import subprocess
+import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import yaml
 
 import control_plane
+import helm_comparison
 from api_server import APIServer
+from helm_comparison import Release
 from project import Failure, Project, manifest, scratch_project
 
 WORKERS = 2
@@ -38,20 +41,27 @@ class PalettePack:
             found += sorted(suitable, key=lambda pack: numbers(pack.description["version"]))[:1]
         return found
 
-    def renders_under_helm(self, kubernetes: str) -> bool:
-        """Whether plain Helm renders all charts with the pack's values, in which macros are replaced by a word."""
+    def releases(self) -> list[Release]:
+        """Returns the pack's charts with the names and values that Palette gives them."""
+        def expanded(macro: re.Match) -> str:
+            return "example" if VARIABLE.search(macro[0]) else helm_comparison.UNKNOWN
+
         try:
-            charts = (yaml.safe_load(MACRO.sub("example", self.values)) or {}).get("charts") or {}
-        except yaml.YAMLError:
-            return False
+            values = yaml.load(MACRO.sub(expanded, self.values), helm_comparison.Loader) or {}
+        except yaml.YAMLError as error:
+            raise Failure("values", str(error)[:200]) from None
+        settings, pack, releases = values.get("pack") or {}, self.description["name"], []
         for path in self.description.get("charts") or []:
-            chart = self.directory / path
-            name = max((name for name in charts if chart.name.startswith(name)), key=len, default=None)
-            command = ["helm", "template", "release", chart, "--kube-version", kubernetes, "--values", "-"]
-            values = yaml.safe_dump(charts.get(name) or {})
-            if subprocess.run(command, input=values, text=True, capture_output=True).returncode != 0:
-                return False
-        return True
+            with tarfile.open(self.directory / path) as archive:
+                description = min((item for item in archive.getnames() if item.endswith("/Chart.yaml")), key=len)
+                chart = yaml.safe_load(archive.extractfile(description))["name"]
+            name = settings.get("releaseNameOverride") or {}
+            name = name.get(chart) if isinstance(name, dict) else name
+            releases.append(Release(
+                name or (pack if pack == chart else f"{pack}-{chart}")[:53].rstrip("-."),
+                settings.get("namespace") or "default", self.directory / path,
+                (values.get("charts") or {}).get(chart) or {}))
+        return releases
 
 
 def numbers(version: str) -> list[int]:
@@ -84,17 +94,29 @@ def push(packs: list[PalettePack], project: Project, kubernetes: str) -> list[di
         manifest("EdgeCluster", "site", cluster)]
 
 
-def failure_of(packs: list[PalettePack], server: APIServer, kubernetes: str) -> Failure | None:
+def attempt(packs: list[PalettePack], server: APIServer, kubernetes: str) -> tuple[str, str]:
+    """Returns `ok` or the failure, for Helm and for Corbel."""
+    releases, expected = [], None
+    try:
+        releases = [release for pack in packs for release in pack.releases()]
+        expected = helm_comparison.installed(releases) if releases else None
+        helm = "ok" if releases else "no chart"
+    except (Failure, OSError, tarfile.TarError) as failure:
+        helm = str(failure)
     try:
         with scratch_project() as project:
             objects = push(packs, project, kubernetes)
             project.plan(objects)
             project.apply(objects)
             rendered = project.rendered("site")
+            own = project.rendered("site", [pack.description["name"] for pack in packs])
         server.check(rendered)
+        if expected is not None:
+            has_manifests = any(pack.description.get("kubeManifests") for pack in packs)
+            helm_comparison.compare(releases, expected, own, kubernetes, has_manifests)
     except Failure as failure:
-        return failure
-    return None
+        return helm, str(failure)
+    return helm, "ok"
 
 
 def main():
@@ -111,19 +133,17 @@ def main():
     with control_plane.running(controllers=[]) as plane, ThreadPoolExecutor(WORKERS) as workers:
         server = APIServer(plane)
 
-        def attempt(pack: PalettePack) -> tuple[bool, bool]:
-            renders = pack.renders_under_helm(options.kubernetes)
-            failure = failure_of([*pack.requirements(corpus), pack], server, options.kubernetes)
-            print(f"{pack.directory.name:44}{'renders' if renders else 'fails':12}{failure or 'ok'}", flush=True)
-            return renders, failure is None
+        def report(pack: PalettePack) -> tuple[str, str]:
+            helm, corbel = attempt([*pack.requirements(corpus), pack], server, options.kubernetes)
+            print(f"{pack.directory.name}\n  Helm:   {helm}\n  Corbel: {corbel}\n", end="", flush=True)
+            return helm, corbel
 
-        print(f"{'PACK':44}{'PLAIN HELM':12}CORBEL", flush=True)
-        results = list(workers.map(attempt, selected))
+        results = list(workers.map(report, selected))
 
-    of_rendering = [passes for renders, passes in results if renders]
-    for title, outcomes in (("all packs", [passes for _, passes in results]), ("that render under Helm", of_rendering)):
-        share = sum(outcomes) / max(len(outcomes), 1)
-        print(f"{title}: {sum(outcomes)} of {len(outcomes)} accepted ({share:.1%})")
+    of_installed = [corbel for helm, corbel in results if helm == "ok"]
+    for title, outcomes in (("all packs", [corbel for _, corbel in results]), ("that Helm installs", of_installed)):
+        passed = outcomes.count("ok")
+        print(f"{title}: {passed} of {len(outcomes)} pass ({passed / max(len(outcomes), 1):.1%})")
 
 
 if __name__ == "__main__":

@@ -64,9 +64,10 @@ class Project:
             time.sleep(0.2)
         return self.corbel("get", "clusterrevision", status["latestRevision"])["spec"]["layers"]
 
-    def rendered(self, cluster: str) -> list[dict]:
-        """Returns the objects of an applied cluster as its site would apply them: from the blobs, with secrets."""
-        return [item for layer in self.layers(cluster) if "content" in layer for item in self._objects(layer, cluster)]
+    def rendered(self, cluster: str, only: list[str] | None = None) -> list[dict]:
+        """Returns the objects of an applied cluster's layers as its site would apply them, with secrets."""
+        layers = [item for item in self.layers(cluster) if "content" in item and (not only or item["layer"] in only)]
+        return [item for layer in layers for item in self._objects(layer, cluster)]
 
     def _objects(self, layer: dict, cluster: str) -> list[dict]:
         request = urllib.request.Request(
