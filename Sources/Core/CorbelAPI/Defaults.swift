@@ -12,6 +12,8 @@ public enum Defaults {
 
     /// How long draining a host may take before a rollout halts.
     public static let drainTimeout = Duration.seconds(900)
+    /// How long an updated host must be continuously healthy, and how long if it has booted a new OS image.
+    public static let settlePeriod = Duration.seconds(10), trialPeriod = Duration.seconds(60)
     /// How long an updated host may take to become healthy.
     public static let validateTimeout = Duration.seconds(600)
     /// The limit up to which problems outside the host extend ``validateTimeout``.

@@ -54,10 +54,10 @@ public import CorbelAPI
 public struct HostStateMachine: Sendable {
     public struct Configuration: Sendable, Hashable {
         /// How long a host must be continuously healthy.
-        public var settlePeriod: Duration = .seconds(10)
+        public var settlePeriod = Defaults.settlePeriod
         /// How long a new slot must be continuously healthy before it is committed. Some systems fail soon after they
         /// first look healthy.
-        public var trialPeriod: Duration = .seconds(60)
+        public var trialPeriod = Defaults.trialPeriod
         /// How soon after a rollback the previous system has to reach the hub to show that the hub was not down: three
         /// heartbeats.
         public var hubGracePeriod: Duration = .seconds(75)

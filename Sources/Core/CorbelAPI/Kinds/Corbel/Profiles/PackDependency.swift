@@ -19,5 +19,7 @@ public struct PackDependency: NestedObject {
         case optional = "Optional"
         /// The cluster does not have the pack in one of the versions.
         case conflicts = "Conflicts"
+        /// If the cluster runs another version of the pack until now, then one of these. Plans warn otherwise.
+        case upgradesFrom = "UpgradesFrom"
     }
 }

@@ -21,6 +21,7 @@ public struct RevisionLayer: NestedObject {
             "A blob that replaces `manifests` and, except in the layers os and k8s, `values` and `valuesTree`.")
         public let images = Field<[String]>(
             "images", "The container images that the layer needs, with their registries.", .omitEmpty)
+        public let resources = Field<PackResources?>("resources", "What the pack needs in a cluster at least.")
         public let secretKeys = Field<[String]>(
             "secretKeys", "The entries of the layer's Secret that its objects have placeholders for.", .omitEmpty)
         public let releases = Field<[Release]>(

@@ -71,7 +71,7 @@ public struct ClusterUpdate: TypedResource, JSONView {
             .age,
             .init("From", field: fields.fromRevision, wide: true),
             .init("To", field: fields.toRevision, wide: true),
-        ])
+        ], selectableFields: [fields.phase.path])
 
     public enum Phase: String, CaseIterable, FieldValue {
         case pendingApproval = "PendingApproval"

@@ -117,6 +117,8 @@ public struct Finding: NestedObject {
         case settingsMismatch = "SettingsMismatch"
         /// A pack does not declare support for the version of Kubernetes.
         case unsupportedKubernetes = "UnsupportedKubernetes"
+        /// A pack does not support an upgrade from the version that the cluster runs.
+        case unsupportedUpgrade = "UnsupportedUpgrade"
         /// Several layers define the same object.
         case duplicateDefinition = "DuplicateDefinition"
         /// A layer's list of container images is incomplete or has unused entries.

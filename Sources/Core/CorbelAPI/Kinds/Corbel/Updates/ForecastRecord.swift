@@ -29,12 +29,10 @@ public struct ForecastRecord: NestedObject {
             "faultScenarios", "What would happen if something went wrong.")
         public let durationSource = Field<DurationSource?>("durations", "The source of the step durations.")
         public let steps = Field<[Step]>("steps", "The step durations that the rehearsal assumed.")
-        private let fetch = FieldSchema("fetch", "The download of the operating-system image.")
-        public let imageBytes = Field<Int64?>("fetch.imageBytes", "The size of the image in bytes.")
-        public let fetchingHosts = Field<Int?>("fetch.hosts", "The number of hosts that download the image.")
-        public let fetchedBytes = Field<Int64?>("fetch.totalBytes", "The size of all downloads in bytes.")
-        public let kubernetesImageBytes = Field<Int64?>(
-            "kubernetesImageBytes", "The size in bytes of the Kubernetes image, if hosts download one.")
+        private let fetch = FieldSchema("fetch", "The download of the OS image and the Kubernetes image.")
+        public let imageBytes = Field<Int64?>("fetch.imageBytes", "The size of the OS image in bytes.")
+        public let downloadBytes = Field<Int64?>(
+            "fetch.missingBytes", "The bytes of the new images that the site lacks, and downloads once for all hosts.")
     }
 
     public static let fields = Fields()
@@ -53,6 +51,8 @@ public struct ForecastRecord: NestedObject {
         case history = "History"
         /// Some steps were observed.
         case mixed = "Mixed"
+        /// The cluster has no history, but other clusters with its profiles have one.
+        case similarClusters = "SimilarClusters"
         case defaults = "Defaults"
     }
 
@@ -165,12 +165,16 @@ public struct ForecastRecord: NestedObject {
             case download = "Download"
             /// Writing the inactive slot and importing its container images: `Writing` to `Prepared`.
             case write = "Write"
+            /// Evicting the host's pods.
+            case drain = "Drain"
             /// From the reboot until the agent runs again: `Rebooting` to `Validating`.
             case restart = "Restart"
-            /// Until a rebooted host has passed its health checks: `Validating` to `Done`.
+            /// Until a host has passed its health checks with a new OS image: `Validating` to `Done`.
             case validate = "Validate"
-            /// Upgrading Kubernetes: `Applying` to `Validating` in place, and to `Rebooting` in a repave.
+            /// Upgrading Kubernetes: from `Applying` until the components are back, or the host reboots.
             case upgrade = "Upgrade"
+            /// Changing the settings of Kubernetes: from `Applying` until the components are back.
+            case reconfigure = "Reconfigure"
         }
 
         public final class Fields: Sendable {
@@ -178,6 +182,8 @@ public struct ForecastRecord: NestedObject {
             public let atLeastSeconds = HostStep.fields.atLeastSeconds
             public let atMostSeconds = HostStep.fields.atMostSeconds
             public let observations = HostStep.fields.observations
+            public let isBorrowed = Field<Bool>(
+                "borrowed", "Whether the observations are those of similar clusters.", .omitEmpty)
             public let hosts = Field<[HostStep]>(
                 "hosts", "The durations on hosts that have a history of their own.", .omitEmpty)
         }

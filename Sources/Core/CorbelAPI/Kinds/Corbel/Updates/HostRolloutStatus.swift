@@ -8,6 +8,8 @@ public struct HostRolloutStatus: NestedObject {
         public let completedAt = Field<Timestamp?>("completedAt", "When the host finished its task.")
         public let drainedSeconds = Field<Int?>(
             "drainedSeconds", "The total duration of earlier drains that were interrupted.", .counter)
+        public let lastDrainSeconds = Field<Int?>(
+            "lastDrainSeconds", "How long the drain took that has finished last.", .counter)
         public let hasFailed = Field<Bool>(
             "failed", "Whether the host has failed in this update, and has not finished since.", .omitEmpty)
         public let taskPhase = Field<HostTaskStatus.Phase?>("task", "The phase of the host's task.")

@@ -58,8 +58,8 @@ public struct PlanRecord: NestedObject {
             public let path = Field<String>(
                 "path",
                 "The path of a value, `manifests/KIND NAMESPACE/NAME`, `hooks/KIND NAMESPACE/NAME`, or one of `layer`, "
-                    + "`pack`, `version`, `values`, `content`, `readyToProceed` and `installPriority`; `…` for changes "
-                    + "that are omitted.")
+                    + "`pack`, `version`, `values`, `content`, `readyToProceed`, `resources` and `installPriority`; "
+                    + "`…` for changes that are omitted.")
             public let from = Field<JSONValue?>(
                 "from", "The value before the update; absent if it is added.", .nullable)
             public let to = Field<JSONValue?>("to", "The value after the update; absent if it is removed.", .nullable)
