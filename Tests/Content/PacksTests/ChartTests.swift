@@ -18,8 +18,19 @@ struct ChartTests {
                 ["templates/a.yaml": #"{{ $.Values.a.x }}{{ index .Values "b-c" }}{{ (.Values).d }}"#],
                 "a.x b-c d global"
             ),
-            (["requirements.yaml": "dependencies: [{name: a, alias: b, condition: 'c.on, d'}]"], "a b c d global"),
-            (["charts/x/Chart.yaml": "name: a", "charts/x/templates/_b.tpl": "{{ .Values.b }}"], "a b global"),
+            (["requirements.yaml": "dependencies: [{name: a, alias: b, condition: 'c.on, d'}]"], "b c.on d global"),
+            (
+                ["charts/x/Chart.yaml": "name: a", "charts/x/templates/_b.tpl": "{{ .Values.b }}"],
+                "a.b a.global b global"
+            ),
+            (
+                [
+                    "requirements.yaml": "dependencies: [{name: db, alias: store}]", "charts/db/Chart.yaml": "name: db",
+                    "charts/db/values.yaml": "a: {b: {c: {d: {e: {f: 1}}}}}",
+                    "charts/db/charts/z/Chart.yaml": "name: z",
+                    "charts/db/charts/z/templates/a.yaml": "{{ toYaml .Values }}",
+                ], "global store.a.b.c.d.e.f store.global store.z"
+            ),
             (["values.yaml": "a: {b: {c: 1}, d: {}, e: {x.y: 1}}"], "a.b.c a.d a.e global"),
             (["values.yaml": "a: 1", "templates/a.yaml": "{{ toYaml .Values }}"], ""),
         ])

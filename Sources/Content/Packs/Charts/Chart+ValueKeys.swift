@@ -2,25 +2,39 @@ import CorbelAPI
 
 extension Chart {
     /// The most paths that a pack lists for a chart, and their greatest depth.
-    private static let pathLimit = (count: 4000, depth: 5)
+    private static let pathLimit = (count: 4000, depth: 10)
 
     /// The dotted paths of the values that the chart may read, each with all below it; empty if it may read any.
     var valueKeys: [String] {
-        guard let defaults = Self.document(files["values.yaml"] ?? []) else { return [] }
-        var paths = Set(["global"] + subchartKeys + Self.paths(in: defaults, at: []) { $0 })
+        let paths = (Self.readPaths(in: files, depth: 0) ?? []).map { $0.split(separator: ".") }.filter { !$0.isEmpty }
+        var keys: Set<String> = []
+        for depth in (1...Self.pathLimit.depth).reversed() {
+            keys = Set(paths.map { $0.prefix(depth).joined(separator: ".") })
+            if keys.count <= Self.pathLimit.count { break }
+        }
+        return keys.sorted()
+    }
+
+    /// Returns the paths that a chart or a subchart may read; `nil` if it may read any.
+    ///
+    /// - Parameter inherited: What the named templates of the charts above it mention, since it can include them.
+    private static func readPaths(in files: [String: [UInt8]], inherited: Set<String> = [], depth: Int) -> Set<String>?
+    {
+        guard depth <= 4, let defaults = document(files["values.yaml"] ?? []) else { return nil }
+        var paths = inherited.union(["global"] + paths(in: defaults, at: []) { $0 })
         if let schema = files["values.schema.json"].flatMap({ try? JSONValue(parsing: $0) }) {
             paths.formUnion(Self.paths(in: schema, at: []) { $0["properties"] })
         }
+        var named = inherited
         // Values may be templates too, and the templates of a library chart read the values of the chart that uses it.
-        for (path, content) in templates {
-            let mentioned = Self.mentionedKeys(in: content)
-            if mentioned.contains(""), path.hasPrefix("templates/") { return [] }
+        for (path, content) in templates(in: files) {
+            let mentioned = mentionedKeys(in: content)
+            if mentioned.contains(""), path.hasPrefix("templates/") { return nil }
             paths.formUnion(mentioned)
+            if path.hasPrefix("templates/_") { named.formUnion(mentioned) }
         }
-        if paths.contains(".") { return [] }
-        let depth = paths.count > Self.pathLimit.count ? 1 : Self.pathLimit.depth
-        return Set(paths.map { $0.split(separator: ".").prefix(depth).joined(separator: ".") }).subtracting([""])
-            .sorted()
+        if paths.contains(".") { return nil }
+        return paths.union(subchartPaths(in: files, inherited: named, depth: depth)).subtracting([""])
     }
 
     /// What the chart may read about its cluster. A packaged subchart is not inspected, and may read anything.
@@ -37,7 +51,9 @@ extension Chart {
         return isRead.filter(\.1).map(\.0)
     }
 
-    private var templates: [String: [UInt8]] {
+    private var templates: [String: [UInt8]] { Self.templates(in: files) }
+
+    private static func templates(in files: [String: [UInt8]]) -> [String: [UInt8]] {
         files.filter { $0.key == "values.yaml" || "/\($0.key)".contains("/templates/") }
     }
 
@@ -52,17 +68,30 @@ extension Chart {
         return object.flatMap { paths(in: $0.value, at: path + [$0.key], fields: fields) }
     }
 
-    /// The names and aliases of the subcharts, and the values that enable them.
-    private var subchartKeys: [String] {
-        let declared = (Self.document(files["requirements.yaml"]) ?? metadata)["dependencies"]?.arrayValue ?? []
-        let named = declared.flatMap { (dependency: JSONValue) -> [String] in
-            let paths = (dependency["condition"]?.stringValue ?? "").split { $0 == "," || $0 == " " }
-            let names = ["name", "alias"].compactMap { dependency[$0]?.stringValue }
-            let conditions = paths.map { path in String(path.prefix { $0 != "." }) }
-            return names + conditions + (dependency["tags"] == nil ? [] : ["tags"])
+    /// Returns the paths below the names and aliases of the subcharts, and the values that enable subcharts.
+    private static func subchartPaths(in files: [String: [UInt8]], inherited: Set<String>, depth: Int) -> [String] {
+        var read: [String: Set<String>?] = [:]
+        for (path, content) in files where path.wholeMatch(of: #/charts/[^/]+/Chart\.yaml/#) != nil {
+            guard let name = document(content)?["name"]?.stringValue else { continue }
+            let prefix = path.dropLast("Chart.yaml".count)
+            let own = files.filter { $0.key.hasPrefix(prefix) }.map {
+                (String($0.key.dropFirst(prefix.count)), $0.value)
+            }
+            read[name] = .some(readPaths(in: Dictionary(own) { $1 }, inherited: inherited, depth: depth + 1))
         }
-        let vendored = files.filter { $0.key.hasPrefix("charts/") && $0.key.hasSuffix("/Chart.yaml") }
-        return named + vendored.values.compactMap { Self.document($0)?["name"]?.stringValue }
+        func paths(of name: String, below key: String) -> [String] {
+            guard case let known?? = read[name] else { return [key] }
+            return known.map { "\(key).\($0)" }
+        }
+        let declared = document(files["requirements.yaml"] ?? files["Chart.yaml"])?["dependencies"]?.arrayValue ?? []
+        let named = declared.flatMap { (dependency: JSONValue) -> [String] in
+            let name = dependency["name"]?.stringValue ?? ""
+            let conditions = (dependency["condition"]?.stringValue ?? "").split { $0 == "," || $0 == " " }
+            return paths(of: name, below: dependency["alias"]?.stringValue ?? name) + conditions.map(String.init)
+                + (dependency["tags"] == nil ? [] : ["tags"])
+        }
+        let undeclared = read.keys.filter { name in !declared.contains { $0["name"]?.stringValue == name } }
+        return named + undeclared.flatMap { paths(of: $0, below: $0) }
     }
 
     /// Returns each PATH of `.Values.PATH` and `.Values "PATH"`, and an empty key for any other use of `.Values`.
