@@ -95,6 +95,23 @@ struct HostSoftwareTests {
         #expect(found(after: new, mebibytes: 4096, joining: ["h1"]) == 1)
     }
 
+    @Test("What the packs need together has to fit on the hosts together", arguments: [(2000, 0), (2001, 1)])
+    func checksResourcesOfPacks(millicores: Int, findings: Int) {
+        var target = RevisionFixture().revision
+        for index in 0...1 { target.layers[index].resources = PackResources { $0.millicores = millicores } }
+        let hosts = ["h1", "h2"].map { name in
+            var host = EdgeHost(namespace: "default", name: name)
+            host.inventory.processors = 2
+            return host
+        }
+        let planned = hosts.map { PlannedHost(name: $0.name, pool: "all", role: .controlPlane) }
+        let plan = UpdatePlan(from: RevisionFixture().revision, to: target, hosts: planned, pools: ["all"])
+        let preflight = Preflight(
+            of: plan, to: target, cluster: EdgeCluster(namespace: "default", name: "berlin"), hosts: hosts, updates: [],
+            revisions: [], now: Timestamp(seconds: 0))
+        #expect(preflight.findings.count { $0.reason == .hostRequirementUnmet } == findings)
+    }
+
     @Test(
         "containerd has to suit Kubernetes",
         arguments: [

@@ -14,7 +14,8 @@ struct PaletteTests {
     private static let pack = [
         "pack.json": """
         {"name": "till", "version": "1.0", "layer": "csi", "charts": ["old-name.tgz"],
-         "kubeManifests": ["menu.yaml", "alert_rules.yaml"], "constraints": {"resources": [{}], "dependencies": [
+         "kubeManifests": ["menu.yaml", "alert_rules.yaml"], "constraints": {
+          "resources": [{"type": "cpu", "minLimit": 100}, {"type": "diskSize"}], "dependencies": [
            {"packName": "db", "minVersion": "2.1", "maxVersion": "", "type": "required"},
            {"packName": "till", "type": "upgrade"}]}}
         """,
@@ -49,8 +50,12 @@ struct PaletteTests {
                 && pack.charts.map { "\($0.section).\($0.name)" } == ["charts.old-name", "manifests.menu"])
         #expect(pack.manifests.map(\.name) == ["alert-rules"])
         #expect(pack.presets.map(\.json) == [["name": "small", "group": "size", "remove": ["a.b"], "add": "c: 1"]])
-        #expect(pack.dependencies.map(\.json) == [["pack": "db", "type": "Required", "minVersion": "2.1"]])
-        #expect(draft.warnings.count == 2, "\(draft.warnings)")
+        #expect(
+            pack.dependencies.map(\.json) == [
+                ["pack": "db", "type": "Required", "minVersion": "2.1"], ["pack": "till", "type": "UpgradesFrom"],
+            ])
+        #expect(pack.resources?.json == ["millicores": 100])
+        #expect(draft.warnings.count == 1, "\(draft.warnings)")
 
         let values = try JSONValue(yaml: pack.values.replacingMacros { _ in "north" })["manifests", "menu"] ?? [:]
         let release = Helm.Release(name: "a", namespace: "a", kubernetesVersion: "1.33.0", values: values)

@@ -10,9 +10,19 @@ struct PackDependencies {
     private(set) var problems: [ProfileProblem] = []
     private(set) var warnings: [Finding] = []
 
-    init(of layers: [LayerSource]) {
+    /// - Parameter running: The revision that the cluster runs; `nil` for a new cluster.
+    init(of layers: [LayerSource], running: ClusterRevision?) {
         for source in layers {
             for dependency in source.pack?.dependencies ?? [] {
+                if dependency.type == .upgradesFrom {
+                    let before = running?.layers.first { $0.pack == dependency.pack }?.packVersion
+                    guard before != source.pack?.version, let message = Self.violation(of: dependency, by: before)
+                    else {
+                        continue
+                    }
+                    warnings.append(source.warning(.unsupportedUpgrade, message))
+                    continue
+                }
                 let isKubernetes = dependency.pack == Self.kubernetes
                 let other = layers.first { isKubernetes ? $0.layer.type == .k8s : $0.pack?.packName == dependency.pack }
                 guard let message = Self.violation(of: dependency, by: other?.pack?.version) else { continue }
@@ -40,7 +50,8 @@ struct PackDependencies {
         if dependency.type == .conflicts {
             return isCovered ? "the pack conflicts with \(other), and the cluster has \(version): remove one" : nil
         }
-        return isCovered ? nil : "the pack works with \(other), but the cluster has \(version)"
+        let relation = dependency.type == .upgradesFrom ? "supports upgrades of" : "works with"
+        return isCovered ? nil : "the pack \(relation) \(other), but the cluster has \(version)"
     }
 
     private static func numbers(_ version: String) -> [Int] {

@@ -50,7 +50,7 @@ public struct ProfileResolver: RevisionResolver {
         let problems =
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
         if !loading.problems.isEmpty { return Self.invalid(problems) }
-        let dependencies = PackDependencies(of: layers)
+        let dependencies = PackDependencies(of: layers, running: input.running)
         var known = problems + dependencies.problems + metricsServer.problems
         if input.cluster.isFIPS { known += FIPSChecks.problems(of: layers, metricsServer: metricsServer) }
         if !loading.requests.isEmpty { return known.isEmpty ? .pending(loading.requests) : Self.invalid(known) }

@@ -77,6 +77,9 @@ struct LayerComparison {
             let path = difference.path.description
             changes.append(Change(path, from: difference.from, to: difference.to, FixedRule.volumeSnapshots))
         }
+        if old.resources != new.resources {
+            changes.append(Change("resources", from: old.resources?.json, to: new.resources?.json, FixedRule.resources))
+        }
         if old.installPriority != new.installPriority {
             changes.append(
                 Change(

@@ -11,10 +11,32 @@ extension Preflight {
     ) -> [Finding] {
         let (members, layers) = (Set(plan.hosts.map { $0.name }), target.layers)
         let changed = Set(plan.diff.changedLayers.map { $0.name })
-        return hosts.filter { members.contains($0.name) }.flatMap { host -> [Finding] in
-            let checked = layers.filter { joining.contains(host.name) || changed.contains($0.name) }
-            let cgroups = checked.contains { $0.type == .k8s } ? oldCgroups(of: host, for: target) : nil
-            return [lackOfMemory(on: host, for: checked), cgroups].compactMap(\.self)
+        let own = hosts.filter { members.contains($0.name) }
+        let isDue = own.count == members.count && !own.isEmpty && !(changed.isEmpty && joining.isEmpty)
+        return (isDue ? lackOfCapacity(on: own, for: layers) : [])
+            + own.flatMap { host -> [Finding] in
+                let checked = layers.filter { joining.contains(host.name) || changed.contains($0.name) }
+                let cgroups = checked.contains { $0.type == .k8s } ? oldCgroups(of: host, for: target) : nil
+                return [lackOfMemory(on: host, for: checked), cgroups].compactMap(\.self)
+            }
+    }
+
+    /// Compares what the packs need together with what the hosts have together.
+    private static func lackOfCapacity(on hosts: [EdgeHost], for layers: [RevisionLayer]) -> [Finding] {
+        let resources: [(unit: String, need: (PackResources) -> Int, capacity: (HostInventory) -> Int?)] = [
+            ("millicores", { $0.millicores }, { $0.processors.map { min($0, 1 << 20) * 1000 } }),
+            ("MiB of memory", { $0.memoryMiB }, { $0.memoryBytes.map { Int($0 >> 20) } }),
+        ]
+        return resources.compactMap { unit, need, capacity -> Finding? in
+            let needs = layers.map { (layer: $0.name, amount: $0.resources.map(need) ?? 0) }
+            let capacities = hosts.compactMap { capacity($0.inventory) }
+            let (needed, present) = (needs.reduce(0) { $0 + $1.amount }, capacities.reduce(0, +))
+            guard capacities.count == hosts.count, needed > present, let most = needs.max(by: { $0.amount < $1.amount })
+            else { return nil }
+            return Finding(
+                .risks, .hostRequirementUnmet,
+                message: "the packs need at least \(needed) \(unit), but all hosts together have \(present)",
+                remedy: "add a host, or remove a layer; \(most.layer) needs the most (\(most.amount))")
         }
     }
 

@@ -121,7 +121,7 @@ public struct PalettePack {
 
     private static func addConstraints(of json: JSONValue, to draft: inout PackDraft) {
         let types: [String: PackDependency.DependencyType] = [
-            "required": .required, "optional": .optional, "notSupported": .conflicts,
+            "required": .required, "optional": .optional, "notSupported": .conflicts, "upgrade": .upgradesFrom,
         ]
         for entry in json["constraints", "dependencies"]?.arrayValue ?? [] {
             let (name, kind) = (entry.text("packName") ?? "", entry.text("type") ?? "optional")
@@ -136,8 +136,19 @@ public struct PalettePack {
             dependency.maxVersion = entry.text("maxVersion")
             draft.pack.dependencies.append(dependency)
         }
-        for path in [["constraints", "resources"], ["ansibleRoles"]] where json[path: path]?.arrayValue?.first != nil {
-            draft.warnings.append("pack.json: \(path.joined(separator: ".")) is left out")
+        for entry in json["constraints", "resources"]?.arrayValue ?? [] {
+            var resources = draft.pack.resources ?? PackResources()
+            switch (entry.text("type"), entry["minLimit"]?.intValue) {
+            case ("cpu", let amount?): resources.millicores = amount
+            case ("memory", let amount?): resources.memoryMiB = amount
+            case (let type, _):
+                draft.warnings.append("pack.json: the constraint on the resource \(type ?? "") is left out")
+                continue
+            }
+            draft.pack.resources = resources
+        }
+        if json["ansibleRoles"]?.arrayValue?.first != nil {
+            draft.warnings.append("pack.json: ansibleRoles is left out")
         }
     }
 
