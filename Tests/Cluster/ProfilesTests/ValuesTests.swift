@@ -94,6 +94,59 @@ struct ValuesTests {
         #expect(errors.map(\.reason) == (isMet ? [] : [.dependency]))
     }
 
+    @Test(
+        "An upgrade from a version that a pack does not support gets a warning",
+        arguments: [("0.9.0", 1), ("0.9.5", 0), ("1.0.0", 0)])
+    func warnsOfUnsupportedUpgrade(running version: String, warnings: Int) throws {
+        let fixture = StackFixture().with {
+            $0.webSpec = ["dependencies": [["pack": "web", "type": "UpgradesFrom", "minVersion": "0.9.5"]]]
+        }
+        var (input, running) = (fixture.input, try #require(fixture.revision))
+        running.layers[running.layers.count - 1].packVersion = version
+        input.running = running
+        guard case .resolved(let resolved) = ProfileResolver().resolve(input) else { throw CancellationError() }
+        #expect(resolved.warnings.count { $0.reason == .unsupportedUpgrade } == warnings)
+    }
+
+    @Test("The password of providerCredentials reaches the import of the OS image, and no revision")
+    func passesProviderCredentials() throws {
+        let fixture = StackFixture().with {
+            $0.osValues =
+                "{options: {system.uri: 'r.example/os:1'}, providerCredentials: {registry: r.example, user: ada, "
+                + "password: hunter2}}"
+            $0.respond = { request in
+                guard case .systemImageDigest(_, let source?) = request, source.password == "hunter2" else {
+                    return .failure("no credentials")
+                }
+                return .text(String(StackFixture.pin.dropFirst()))
+            }
+        }
+        let resolved = try #require(fixture.resolved, "\(fixture.problems)")
+        #expect(!resolved.spec.encodedText.contains("hunter2"))
+        #expect(!resolved.warnings.contains { $0.message.contains("providerCredentials") })
+        let elsewhere = fixture.with { $0.osValues = $0.osValues.replacing("r.example/os", with: "other.example/os") }
+        #expect(elsewhere.problems.contains { $0.contains("no credentials") })
+    }
+
+    @Test("clientConfig becomes the arguments of oidc-login, apart from flags that could run a program")
+    func readsClientConfig() throws {
+        let fixture = StackFixture().with {
+            $0.kubernetesValues =
+                "clientConfig: {oidc-issuer-url: 'https://id.example', oidc-client-id: shop, "
+                + "oidc-extra-scope: [email, groups], browser-command: sh}"
+        }
+        let config = ClientConfig(of: try #require(fixture.revision))
+        #expect(config.missing.isEmpty)
+        #expect(
+            config.user["exec", "args"]?.stringList?.dropFirst(2) == [
+                "--oidc-issuer-url=https://id.example", "--oidc-client-id=shop", "--oidc-extra-scope=email",
+                "--oidc-extra-scope=groups",
+            ])
+        let unread = fixture.resolved?.warnings.filter { $0.message.contains("clientConfig") }.map(\.message) ?? []
+        #expect(unread.count == 1 && unread.joined().contains("clientConfig.browser-command"))
+        #expect(ClientConfig(of: try #require(StackFixture().revision)).missing.count == 2)
+    }
+
     @Test("Presets have to exist, one of each group", arguments: [("a", true), ("c", false), ("a, b", false)])
     func checksPresets(names: String, isValid: Bool) {
         let fixture = StackFixture().with {

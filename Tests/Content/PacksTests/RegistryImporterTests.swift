@@ -91,6 +91,25 @@ struct RegistryImporterTests {
         }
     }
 
+    @Test("An OS image is imported with its tag, and a container image is refused", arguments: [true, false])
+    func importsSystemImage(isSystemImage: Bool) async throws {
+        let (image, file) = (try #require(ImageReference("r.example/shop/os:1")), Array("slot".utf8))
+        var json: JSONValue = [
+            "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
+            "config": ["mediaType": "a/b", "digest": .string("\(Digest(of: file))"), "size": 4],
+            "layers": [["mediaType": "a/b", "digest": .string("\(Digest(of: file))"), "size": 4]],
+        ]
+        json["artifactType"] = isSystemImage ? .string("\(MediaType.systemImage)") : nil
+        let manifest = json.encoded
+        let http = ScriptedHTTPClient { HTTPResponse(status: 200, body: $0.url.hasSuffix("/1") ? manifest : file) }
+        try await withStore { store in
+            let result: Void? = try? await importer(store, http)
+                .importSystemImage(image, into: "north", credentials: nil, caBundle: "")
+            let stored = try await store.manifest(.tag("1"), in: try #require(image.mirror(in: "north")))
+            #expect((result != nil) == isSystemImage && (stored != nil) == isSystemImage)
+        }
+    }
+
     @Test("A pack that was pushed is imported from an OCI registry as it was")
     func importsPack() async throws {
         var draft = PackDraft(

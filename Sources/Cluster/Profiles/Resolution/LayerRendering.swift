@@ -73,6 +73,7 @@ struct LayerRendering {
             rendered[index].releases = sources[index].compactMap(\.release)
             let images = LayerImages(of: rendered[index], ofPack: Self.images(of: layers[index].pack, among: rendered))
             rendered[index].images = images.names
+            rendered[index].resources = layers[index].pack?.resources
             warnings += images.warnings.map { layers[index].warning(.imageList, $0) }
             rendered[index].secretKeys = secrets[index].entries.keys.sorted()
             if !secrets[index].entries.isEmpty { layerSecrets[rendered[index].name] = secrets[index].entries }
@@ -106,6 +107,12 @@ struct LayerRendering {
         }
         if layer.type == .os || layer.type == .k8s {
             for key in hostValues { masked[key] = values[key] }
+        }
+        if let password = masked[ProviderCredentials.key, "password"], password != "", !password.isNull,
+            password.stringValue?.hasPlaceholder != true
+        {
+            masked[ProviderCredentials.key, "password"] = .string(
+                SecretPlaceholder.text(for: own.key(for: password.encodedText)))
         }
         layer.values = masked
         // The text may also have a password in a comment, or one that this cluster overrides.

@@ -1,6 +1,7 @@
 import CloudConfig
 import CorbelAPI
 import Distributions
+import OCI
 import Revisions
 
 /// Renders the content of a revision from parsed and checked layers.
@@ -16,6 +17,9 @@ struct RevisionRendering {
 
     var problems: [ProfileProblem] { macros.problems + objects.problems + ownProblems.listed }
     var requests: [ResolutionRequest] { ownRequests + objects.requests }
+
+    /// The registry from which the hub may import the OS image.
+    private var provider: ProviderCredentials?
 
     init(input: ResolutionInput, profiles: [ProfileSource], layers: [LayerSource]) {
         self.input = input
@@ -43,6 +47,8 @@ struct RevisionRendering {
         content.kubernetesVersion = kubernetes?.version ?? ""
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
         content.variables = variables
+        let system = layers.firstIndex { $0.layer.type == .os }
+        provider = system.flatMap { ProviderCredentials(json: values[$0].real[ProviderCredentials.key]) }
         setOperatingSystem(of: &content, from: &rendered)
         content.kubernetesImage = kubernetesImage(in: &rendered, isRequired: content.isAgentMode)
         content.arm64OSImage = arm64Image(of: .os, in: &rendered)
@@ -327,6 +333,13 @@ struct RevisionRendering {
     private mutating func pinImage(at path: [String], in layer: inout RevisionLayer, _ index: Int) -> String {
         let (uri, field) = (layer.values[path: path], path.joined(separator: "."))
         let image = uri?.stringValue ?? ""
+        let source = provider.flatMap { $0.host == ImageReference(image)?.registry && !image.contains("@") ? $0 : nil }
+        if layer.type == .os, provider != nil, source == nil {
+            let message =
+                "providerCredentials has no effect on \(field): the hub imports only an image of that registry that is "
+                + "named by a tag"
+            warnings.append(layers[index].warning(.unreadValue, message))
+        }
         if image.hasPlaceholder {
             let message = "the image reference must not contain a sensitive variable"
             report(.sensitiveValue, index, path: field, value: nil, message)
@@ -338,7 +351,8 @@ struct RevisionRendering {
             report(.imageNotPinned, index, path: field, value: uri, message)
         } else if !image.contains("@"), macros.problems.isEmpty {
             let request: ResolutionRequest =
-                layer.type == .os ? .systemImageDigest(reference: image) : .kubernetesImageDigest(reference: image)
+                layer.type == .os
+                ? .systemImageDigest(reference: image, source: source) : .kubernetesImageDigest(reference: image)
             switch input.results[request] {
             case .text(let digest)?: layer.values[path: path] = .string("\(image)@\(digest)")
             case .failure(let message)?: report(.imageMissing, index, path: field, value: uri, message)

@@ -19,13 +19,16 @@ struct UnreadValues {
         readers = referenced + PackSettings.imageLists.map { ["pack", "content", $0] }
         readers.append(HostRequirements.path)
         switch source.layer.type {
-        case .os: readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
+        case .os:
+            readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
+            readers += ProviderCredentials.paths
         case .k8s:
             let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [
                 ["stages"], ["options", "kubernetes", "uri"], ["options", "kubernetes", "arm64Uri"],
                 MetricsServer.enabledPath, MetricsServer.imagePath,
             ]
+            readers += ClientConfig.paths
             readers += uses.map { $0.path.split(separator: ".").map(String.init) }
         case .addon: readers.append(["pack", PackSettings.installPriority])
         case .cni, .csi: break

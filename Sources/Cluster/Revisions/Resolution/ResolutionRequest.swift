@@ -12,7 +12,8 @@ public enum ResolutionRequest: Sendable, Hashable {
     /// The manifest of a pack that is stored as a blob. Yields ``ResolutionResult/text(_:)``.
     case manifest(BlobReference)
     /// The digest of a system image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
-    case systemImageDigest(reference: String)
+    /// If the hub lacks the image, it imports it from `source`.
+    case systemImageDigest(reference: String, source: ProviderCredentials? = nil)
     /// The same for a Kubernetes image.
     case kubernetesImageDigest(reference: String)
 

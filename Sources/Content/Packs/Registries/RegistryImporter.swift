@@ -2,13 +2,14 @@ public import ContentStore
 public import CorbelAPI
 public import Effects
 import Networking
-import OCI
-import RegistryClient
+public import OCI
+public import RegistryClient
 public import Workers
 
 /// Brings packs and catalogues from Helm repositories and OCI registries into the hub's registry.
 public struct RegistryImporter: PackImporter {
-    private static let timeout = Duration.seconds(180)
+    private static let timeout = Duration.seconds(180), imageTimeout = Duration.seconds(1500)
+    private static let imageSizeLimit: Int64 = 16 << 30
 
     private let store: any ContentStore
     private let workers: Workers
@@ -50,6 +51,29 @@ public struct RegistryImporter: PackImporter {
         }
     }
 
+    public func importSystemImage(
+        _ image: ImageReference, into project: String, credentials: RegistryCredentials?, caBundle: String
+    ) async throws {
+        let client = RegistryClient(
+            url: RegistryClient.url(ofRegistry: image.registry),
+            http: try httpClient(ClientIdentity(caBundle: Array(caBundle.utf8))), credentials: credentials)
+        let tenant = TenantName(ofProject: project).rawValue
+        _ = await transfers.enter(tenant)
+        defer { transfers.leave(tenant) }
+        try await withDeadline(Self.imageTimeout, reading: image.registry) {
+            guard let mirror = image.mirror(in: project),
+                let manifest = try await client.manifest(image.manifest, in: image.repository)
+            else { throw StatusError(.notFound, "\(image.registry) does not have it") }
+            guard manifest.descriptor.artifactType == .systemImage, manifest.manifests.isEmpty else {
+                throw StatusError(.invalid, "it is not an OS image: make one of it with `corbel image build`")
+            }
+            guard manifest.blobs.count <= 2, manifest.blobs.allSatisfy({ $0.size <= Self.imageSizeLimit }) else {
+                throw StatusError(.invalid, "it is not a single file of at most \(Self.imageSizeLimit >> 30) GiB")
+            }
+            try await store.copy(manifest, from: client, in: image.repository, to: mirror, tag: image.tag)
+        }
+    }
+
     /// Stores the current catalogue of a registry, and returns the registry with that catalogue in its status.
     ///
     /// - Throws: As ``pack(_:from:credentials:)`` does.
@@ -76,12 +100,18 @@ public struct RegistryImporter: PackImporter {
         let tenant = TenantName(ofProject: registry.namespace).rawValue
         _ = await transfers.enter(tenant)
         defer { transfers.leave(tenant) }
+        return try await withDeadline(Self.timeout, reading: registry.url) { try await body(external) }
+    }
+
+    private func withDeadline<Value: Sendable>(
+        _ timeout: Duration, reading source: String, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
         let deadline: @Sendable () async throws -> Value = {
-            try await time.sleep(for: Self.timeout)
-            throw StatusError(.timeout, "reading \(registry.url) took more than \(Self.timeout.goNotation)")
+            try await time.sleep(for: timeout)
+            throw StatusError(.timeout, "reading \(source) took more than \(timeout.goNotation)")
         }
         do {
-            return try await firstResult(of: [{ try await body(external) }, deadline])
+            return try await firstResult(of: [body, deadline])
         } catch let error as EffectError {
             throw StatusError(.internalError, error.message)
         }

@@ -61,7 +61,7 @@ struct HubResolver: PlanningService {
         checker = ContentChecker(
             client: client, layers: layers, registry: registry, dryRuns: dryRuns,
             software: SoftwareChecker(client: client, registry: registry))
-        fulfiller = RequestFulfiller(registry: registry, helm: helm, workers: workers, time: time)
+        fulfiller = RequestFulfiller(registry: registry, importer: importer, helm: helm, workers: workers, time: time)
     }
 
     // MARK: Plans

@@ -5,7 +5,9 @@ import Helm
 import HubRegistry
 import OCI
 import PKI
+import Packs
 import Planning
+import RegistryClient
 import Revisions
 import Workers
 
@@ -27,16 +29,19 @@ struct RequestFulfiller: Sendable {
     }
 
     private let registry: any ContentSource
+    private let importer: any PackImporter
     private let helm: Helm
     private let workers: Workers
     private let time: any TimeSource
     /// Only in memory, because values and objects may contain secrets.
     private let renderings = SharedCache<ChartKey, Rendering>(limit: 128 << 20)
+    private let imports = SharedCache<[String], Bool>(limit: 1 << 20)
     /// One tenant's slow charts leave a run for the others.
     private let helmRuns = FairSemaphore(width: 3, clientWidth: 2, capacity: .max)
 
-    init(registry: any ContentSource, helm: Helm, workers: Workers, time: any TimeSource) {
+    init(registry: any ContentSource, importer: any PackImporter, helm: Helm, workers: Workers, time: any TimeSource) {
         self.registry = registry
+        self.importer = importer
         self.helm = helm
         self.workers = workers
         self.time = time
@@ -75,7 +80,11 @@ struct RequestFulfiller: Sendable {
             case .certificate(let text): return Self.description(ofCertificate: text)
             case .manifest(let blob):
                 return .text(try await registry.bytes(of: blob, in: project))
-            case .systemImageDigest(let reference): return try await digest(of: reference, .systemImage, in: project)
+            case .systemImageDigest(let reference, let source):
+                if let source, let failure = try await importImage(reference, from: source, into: project) {
+                    return failure
+                }
+                return try await digest(of: reference, .systemImage, in: project)
             case .kubernetesImageDigest(let reference):
                 return try await digest(of: reference, .kubernetesImage, in: project)
             }
@@ -120,6 +129,30 @@ struct RequestFulfiller: Sendable {
         let (start, expiry) = (certificate.validity.notBefore, certificate.validity.notAfter)
         let names = (certificate.dnsNames + certificate.addresses).sorted().joined(separator: ", ")
         return .text(Array("\((expiry - (expiry - start) / 3).rfc3339)\n\(certificate.subject) \(names)".utf8))
+    }
+
+    /// Imports an OS image unless the project has it, and returns the failure if the registry refuses that.
+    private func importImage(
+        _ reference: String, from source: ProviderCredentials, into project: String
+    ) async throws -> EncodedResult? {
+        guard let image = ImageReference(reference),
+            try await registry.imageFile(image, of: .systemImage, in: project) == nil
+        else { return nil }
+        let login = source.user.isEmpty ? nil : RegistryCredentials(username: source.user, password: source.password)
+        do {
+            // The clusters of a fleet share one transfer.
+            _ = try await imports.value(for: [project, reference]) {
+                try await importer.importSystemImage(
+                    image, into: project, credentials: login, caBundle: source.certificates)
+                return (true, 0)
+            }
+            imports.remove([project, reference])
+            return nil
+        } catch let error as StatusError {
+            let message = "cannot import \(reference) with providerCredentials: \(error.message)"
+            if error.isTransient { throw StatusError(.serviceUnavailable, message) }
+            return .failure(message)
+        }
     }
 
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {

@@ -82,7 +82,8 @@ extension ResolutionRequest {
     var json: JSONValue {
         switch self {
         case .manifest(let blob): ["manifest": blob.json]
-        case .systemImageDigest(let reference): ["systemImage": .string(reference)]
+        case .systemImageDigest(let reference, let source):
+            ["systemImage": .string(reference), "source": source?.json ?? [:]]
         case .kubernetesImageDigest(let reference): ["kubernetesImage": .string(reference)]
         case .certificate(let text): ["certificate": .string(text)]
         case .chart(let chart): chart.json
@@ -94,7 +95,7 @@ extension ResolutionRequest {
         if let blob = json["manifest"] {
             self = .manifest(BlobReference(json: blob))
         } else if let reference = json["systemImage"]?.stringValue {
-            self = .systemImageDigest(reference: reference)
+            self = .systemImageDigest(reference: reference, source: ProviderCredentials(json: json["source"]))
         } else if let reference = json["kubernetesImage"]?.stringValue {
             self = .kubernetesImageDigest(reference: reference)
         } else if let text = json["certificate"]?.stringValue {

@@ -1,4 +1,6 @@
 import ArgumentParser
+import CorbelAPI
+import Operations
 import Planning
 
 /// `corbel kubeconfig`.
@@ -10,6 +12,8 @@ struct SiteKubeconfig: TerminalCommand {
             The hub stores no credentials for sites. This command generates a key, which stays on this machine. \
             The site signs a short-lived certificate for it, and the hub only relays the request and the certificate.
 
+            With --oidc, the kubeconfig has no credentials, and you can give it to anyone. Its users sign in at the \
+            identity provider that clientConfig names in the Kubernetes layer, with the kubectl plugin oidc-login.
               corbel kubeconfig site --out site.kubeconfig
               corbel kubeconfig site --role view --ttl 1h > site.kubeconfig
               kubectl --kubeconfig site.kubeconfig get nodes
@@ -18,9 +22,22 @@ struct SiteKubeconfig: TerminalCommand {
     @OptionGroup var options: GlobalOptions
     @OptionGroup var access: SiteAccessOptions
 
+    @Flag(help: "Sign in with OpenID Connect instead of a certificate.")
+    var oidc = false
+
+    func validate() throws {
+        guard !oidc || !access.shapesCertificate else {
+            throw ValidationError("--oidc: cannot be combined with --role or --ttl, which are for a certificate")
+        }
+    }
+
     func run(in context: CommandContext) async throws -> Int32 {
         try await context.connected(options) { connection in
             let cluster = try await access.edgeCluster(connection)
+            if oidc {
+                let file = try await connection.client.oidcKubeconfig(of: cluster)
+                return try await access.show(file, details: [:], options.output, context)
+            }
             let issued = try await access.kubeconfig(for: cluster, connection, context)
             try await access.show(issued, options.output, context)
         }

@@ -20,6 +20,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
         }
     }
 
+    private static let defaultValidity = Duration.seconds(8 * 3600)
     private static let validities: ClosedRange<Duration> = .seconds(600)...(.seconds(86_400))
 
     @Argument(help: "The cluster.")
@@ -31,7 +32,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp("How long the kubeconfig is valid, from 10m to 1d. (default: 8h)", valueName: "duration"),
         transform: { try DurationArgument($0) })
-    var ttl = DurationArgument(.seconds(8 * 3600))
+    var ttl = DurationArgument(Self.defaultValidity)
 
     @Option(
         help: ArgumentHelp("How long to wait for the site, such as 90s or 10m. (default: 2m)", valueName: "duration"),
@@ -49,6 +50,9 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
             throw ValidationError("--ttl: \(ttl) is not between 10m and 1d")
         }
     }
+
+    /// Whether the role or the validity differs from its default.
+    var shapesCertificate: Bool { role != .admin || ttl.duration != Self.defaultValidity }
 
     /// Returns the cluster that the arguments name.
     func edgeCluster(_ connection: Connection) async throws -> EdgeCluster {
@@ -68,16 +72,19 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     /// Prints the kubeconfig, or writes it to the file that the arguments name.
     func show(_ issued: IssuedKubeconfig, _ output: OutputFormat, _ context: CommandContext) async throws {
         context.progress.event("the certificate for \(issued.user) expires at \(issued.expires)")
-        let text = issued.file.json.yamlText
+        let details: JSONValue = ["server": .string(issued.file.server), "expires": .string(issued.expires.rfc3339)]
+        try await show(issued.file.json, details: details, output, context)
+    }
+
+    /// - Parameter details: Further fields of the JSON output.
+    func show(_ file: JSONValue, details: JSONValue, _ output: OutputFormat, _ context: CommandContext) async throws {
+        let text = file.yamlText
         if let out {
             try await context.files.writeDurably(context.absolute(out), Array(text.utf8), mode: 0o600)
             context.progress.event("written to \(out)")
         }
-        let json: JSONValue = [
-            "cluster": .string(cluster), "server": .string(issued.file.server),
-            "expires": .string(issued.expires.rfc3339),
-            "kubeconfig": .string(text),
-        ]
+        var json = details
+        (json["cluster"], json["kubeconfig"]) = (.string(cluster), .string(text))
         context.terminal.writeResult(output.render(json, text: out == nil ? text : ""))
     }
 }
