@@ -2,7 +2,7 @@
 
 Each pack gets a hub of its own. It is pushed, planned and applied with its default values, together with the packs
 that it requires. A kube-apiserver then checks the objects of the revision, and they are compared with those of
-`helm install`."""
+`helm install`. Then both change a value, and the objects are compared with those of `helm upgrade`."""
 
 import argparse
 import json
@@ -60,7 +60,7 @@ class PalettePack:
             releases.append(Release(
                 name or (pack if pack == chart else f"{pack}-{chart}")[:53].rstrip("-."),
                 settings.get("namespace") or "default", self.directory / path,
-                (values.get("charts") or {}).get(chart) or {}))
+                (values.get("charts") or {}).get(chart) or {}, (pack, chart)))
         return releases
 
 
@@ -94,28 +94,46 @@ def push(packs: list[PalettePack], project: Project, kubernetes: str) -> list[di
         manifest("EdgeCluster", "site", cluster)]
 
 
+def change(objects: list[dict], releases: list[Release]):
+    """Gives each chart in the profile the value that its release gets in the upgrade."""
+    profile = next(item for item in objects if item["kind"] == "ClusterProfile")
+    for layer in profile["spec"]["layers"]:
+        charts = {release.place[1]: {"global": helm_comparison.CHANGE}
+                  for release in releases if release.place[0] == layer["pack"]["name"]}
+        if charts:
+            layer["values"] = json.dumps({"charts": charts})
+
+
 def attempt(packs: list[PalettePack], server: APIServer, kubernetes: str) -> tuple[str, str]:
     """Returns `ok` or the failure, for Helm and for Corbel."""
-    releases, expected = [], None
+    releases, expected, upgraded = [], None, None
     try:
         releases = [release for pack in packs for release in pack.releases()]
-        expected = helm_comparison.installed(releases) if releases else None
+        expected, upgraded = helm_comparison.deployed(releases) if releases else (None, None)
         helm = "ok" if releases else "no chart"
     except (Failure, OSError, tarfile.TarError) as failure:
         helm = str(failure)
+    names = [pack.description["name"] for pack in packs]
+    has_manifests = any(pack.description.get("kubeManifests") for pack in packs)
+    stage = ""
     try:
         with scratch_project() as project:
             objects = push(packs, project, kubernetes)
             project.plan(objects)
             project.apply(objects)
-            rendered = project.rendered("site")
-            own = project.rendered("site", [pack.description["name"] for pack in packs])
-        server.check(rendered)
-        if expected is not None:
-            has_manifests = any(pack.description.get("kubeManifests") for pack in packs)
-            helm_comparison.compare(releases, expected, own, kubernetes, has_manifests)
+            server.check(project.rendered("site"))
+            if expected is None:
+                return helm, "ok"
+            helm_comparison.compare(releases, expected, project.rendered("site", names), kubernetes, has_manifests)
+            if isinstance(upgraded, Failure):
+                return helm, f"ok; not compared with {upgraded}"
+            stage = "in the upgrade, "
+            change(objects, releases)
+            project.update(objects)
+            changed = [release.changed() for release in releases]
+            helm_comparison.compare(changed, upgraded, project.rendered("site", names), kubernetes, has_manifests)
     except Failure as failure:
-        return helm, str(failure)
+        return helm, f"{stage}{failure}"
     return helm, "ok"
 
 
@@ -142,7 +160,7 @@ def main():
 
     of_installed = [corbel for helm, corbel in results if helm == "ok"]
     for title, outcomes in (("all packs", [corbel for _, corbel in results]), ("that Helm installs", of_installed)):
-        passed = outcomes.count("ok")
+        passed = sum(outcome.startswith("ok") for outcome in outcomes)
         print(f"{title}: {passed} of {len(outcomes)} pass ({passed / max(len(outcomes), 1):.1%})")
 
 

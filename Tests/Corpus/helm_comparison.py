@@ -1,10 +1,10 @@
-"""Compares Corbel's objects with those that `helm install` gives a real kube-apiserver."""
+"""Compares Corbel's objects with those that `helm install` and `helm upgrade` give a real kube-apiserver."""
 
 import json
 import re
 import subprocess
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
@@ -16,6 +16,7 @@ from project import Failure
 UNKNOWN = "unknown-macro"
 # Corbel creates Namespaces itself, and Helm does not report the definitions in a chart's crds/.
 UNREPORTED = ("Namespace", "CustomResourceDefinition")
+CHANGE = {"corpusUpgrade": "1"}
 Objects = dict[tuple[str, str], dict]
 
 
@@ -34,6 +35,12 @@ class Release:
     namespace: str
     chart: Path
     values: dict
+    #: The pack, and the name of the chart in its values.
+    place: tuple[str, str]
+
+    def changed(self) -> "Release":
+        """Returns the release with one more value, without which Corbel would see nothing to upgrade."""
+        return replace(self, values=self.values | {"global": (self.values.get("global") or {}) | CHANGE})
 
     def helm(self, command: str, *options) -> str:
         arguments = ["helm", command, self.name, self.chart, "--namespace", self.namespace, "--values", "-", *options]
@@ -43,19 +50,26 @@ class Release:
         return done.stdout
 
 
-def installed(releases: list[Release]) -> Objects:
-    """Installs releases in order on an empty API server, and returns their objects, with the hooks other than tests.
+def deployed(releases: list[Release]) -> tuple[Objects, Objects | Failure]:
+    """Installs releases in order on an empty API server, and upgrades them.
 
-    Hooks do not run, because the server has no nodes."""
-    objects = {}
-    with control_plane.running(controllers=[]) as plane:
+    Returns their objects after each of the two, with the hooks other than tests. Hooks do not run, because the server
+    has no nodes."""
+    def deploy(releases: list[Release], *command: str) -> Objects:
+        objects = {}
         for release in releases:
             result = json.loads(release.helm(
-                "install", "--kubeconfig", plane.kubeconfig, "--create-namespace", "--no-hooks", "--take-ownership",
-                "--output", "json"))
+                *command, "--kubeconfig", plane.kubeconfig, "--no-hooks", "--take-ownership", "--output", "json"))
             hooks = [hook["manifest"] for hook in result.get("hooks") or [] if "test" not in hook["events"]]
             objects |= parsed("\n---\n".join([result.get("manifest", ""), *hooks]))
-    return objects
+        return objects
+
+    with control_plane.running(controllers=[]) as plane:
+        installed = deploy(releases, "install", "--create-namespace")
+        try:
+            return installed, deploy([release.changed() for release in releases], "upgrade")
+        except Failure as failure:
+            return installed, failure
 
 
 def parsed(text: str) -> Objects:

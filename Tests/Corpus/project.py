@@ -55,6 +55,16 @@ class Project:
         """Returns the plan of the one cluster among the objects."""
         return self.corbel("plan", "-f", "-", objects=objects, code=HAS_CHANGES)["clusters"][0]
 
+    def update(self, objects: list[dict]):
+        """Applies a change, and waits for the revision that its plan names."""
+        plan = self.plan(objects)
+        self.apply(objects)
+        deadline = time.monotonic() + COMMAND_SECONDS
+        while self.corbel("get", "edgecluster", plan["cluster"])["status"]["latestRevision"] != plan["toRevision"]:
+            if time.monotonic() > deadline:
+                raise Failure("apply", f"the cluster does not get the planned revision {plan['toRevision']}")
+            time.sleep(0.2)
+
     def layers(self, cluster: str) -> list[dict]:
         """Returns the layers of an applied cluster's revision."""
         deadline = time.monotonic() + COMMAND_SECONDS
