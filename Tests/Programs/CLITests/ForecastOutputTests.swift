@@ -1,4 +1,5 @@
 import CorbelAPI
+import Planning
 import Testing
 
 @testable import CLI
@@ -23,15 +24,19 @@ struct ForecastOutputTests {
         return update
     }
 
+    private func preview(_ update: ClusterUpdate) -> ApprovalPreview {
+        ApprovalPreview(update: update, findings: UpdateFindings(of: update, after: nil))
+    }
+
     @Test("The forecast is part of the report and of the preview of an approval")
     func showsForecastInReportAndPreview() {
         let report = RolloutReport(update: update(), now: Timestamp(seconds: 0))
         #expect(report.text.contains("\nForecast: 2m29s (2m9s to 2m54s), safe\n"))
         #expect(report.json["forecast", "safe"] == true && report.json["calibration"] == nil)
-        #expect(ApprovalPreview(update: update()).lines.contains("  forecast: 2m29s (2m9s to 2m54s), safe"))
+        #expect(preview(update()).lines.contains("  forecast: 2m29s (2m9s to 2m54s), safe"))
         var blocked = update()
         blocked.forecast?.json["findings"] = [["severity": "Blocks", "message": "it is paused", "remedy": "resume it"]]
-        let lines = ApprovalPreview(update: blocked).lines
+        let lines = preview(blocked).lines
         #expect(lines.contains { $0.contains("not safe; 1 finding") })
         #expect(lines.suffix(2) == ["  blocks: it is paused", "    resume it"])
     }

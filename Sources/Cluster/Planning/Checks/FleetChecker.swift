@@ -7,14 +7,10 @@ import Revisions
 /// Runs the checks of `corbel check` on clusters, hosts and profiles.
 public struct FleetChecker: Sendable {
     private let client: any ResourceClient
-    private let planning: any PlanningService
-    private let images: ImageCatalog
     private let now: Timestamp
 
-    public init(client: any ResourceClient, planning: any PlanningService, images: ImageCatalog, now: Timestamp) {
+    public init(client: any ResourceClient, now: Timestamp) {
         self.client = client
-        self.planning = planning
-        self.images = images
         self.now = now
     }
 
@@ -53,7 +49,9 @@ public struct FleetChecker: Sendable {
     ///
     /// - Parameter name: A cluster whose spec is checked too.
     /// - Throws: `UserFacingError` if the named cluster does not exist.
-    public func prerequisites(ofCluster name: String?, in namespace: String) async throws -> [CheckGroup] {
+    func prerequisites(
+        ofCluster name: String?, in namespace: String, planning: any PlanningService, images: ImageCatalog
+    ) async throws -> [CheckGroup] {
         let profiles = try await client.list(ClusterProfile.self, namespace: namespace)
         let packs = try await client.list(Pack.self, namespace: namespace)
         let hosts = try await client.list(EdgeHost.self, namespace: namespace)
@@ -61,11 +59,14 @@ public struct FleetChecker: Sendable {
             CheckGroup(name: "hosts", checks: FleetChecks.hosts(hosts)),
             CheckGroup(name: "profiles", checks: Self.profiles(profiles, packs: packs)),
         ]
-        if let name { groups.append(try await spec(ofCluster: name, in: namespace, hosts: hosts)) }
+        if let name { groups.append(try await spec(ofCluster: name, in: namespace, hosts: hosts, planning, images)) }
         return groups
     }
 
-    private func spec(ofCluster name: String, in namespace: String, hosts: [EdgeHost]) async throws -> CheckGroup {
+    private func spec(
+        ofCluster name: String, in namespace: String, hosts: [EdgeHost], _ planning: any PlanningService,
+        _ images: ImageCatalog
+    ) async throws -> CheckGroup {
         let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: [namespace], applied: [])
         guard let cluster = snapshot.clusters.first(where: { $0.name == name }) else {
             throw UserFacingError.noCluster(name, in: namespace)

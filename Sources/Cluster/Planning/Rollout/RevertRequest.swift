@@ -2,7 +2,7 @@ import APIMachinery
 public import CorbelAPI
 import Reports
 public import ResourceClient
-public import Revisions
+import Revisions
 
 /// Reverts an update, so that the cluster requests the content of its `fromRevision` again.
 ///
@@ -118,22 +118,13 @@ public struct RevertRequest: Sendable {
 
     /// Writes the reverted spec.
     public func apply(with client: any ResourceClient) async throws {
-        _ = try await client.amendSpec(of: clusterKey, by: "corbel-revert") { _ in patch }
+        try await RevertPlan.apply(patch, to: clusterKey, with: client)
     }
 
-    /// Checks that `plan`, which the user has reviewed, contains every host of `update` with the same revision.
-    ///
-    /// - Throws: `UserFacingError` if the cluster has changed in the meantime.
-    public static func check(_ update: ClusterUpdate, against plan: UpdatePlan) throws {
-        let shown = Set(plan.hosts.map { [$0.name, $0.fromRevision] })
-        let unseen = update.plan.hosts.filter { !shown.contains([$0.name, $0.fromRevision]) }
-        guard !unseen.isEmpty else { return }
-        let names = unseen.map(\.name).joined(separator: ", ")
-        // Repeating the command would undo the revert.
-        throw UserFacingError(
-            "restored the previous spec, but did not approve \(update.name): the plan did not show its changes to "
-                + names,
-            hint: "review and approve it with `corbel approve \(update.name) -n \(update.namespace)`")
+    /// Returns the plan together with what a client needs to carry it out.
+    func summary() async throws -> RevertPlan {
+        let plan = try await plan()
+        return RevertPlan(PlanSummary(plan), patch: patch, needsUpdate: needsUpdate(plan))
     }
 
     private static func error(while update: ClusterUpdate) -> UserFacingError {

@@ -58,7 +58,7 @@ public struct RotationRequest: Sendable {
     /// Returns the plan of the step.
     ///
     /// - Throws: `UserFacingError` if the cluster cannot take the step, or if another change is pending.
-    public func plan(
+    func plan(
         _ client: any ResourceClient, _ planning: any PlanningService, images: ImageCatalog, now: Timestamp
     ) async throws -> ClusterPlan {
         let report = try await PlanDraft(edit: edit, client: client, planning: planning, images: images, now: now)

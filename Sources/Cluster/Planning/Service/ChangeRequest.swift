@@ -67,37 +67,31 @@ public struct ChangeRequest: Sendable {
 
     /// Makes the plan, at the hub.
     ///
-    /// - Returns: A ``ChangePlan``; `{"rehearse": [change]}` if forecasts are missing; or `{"error"}`.
+    /// - Returns: A ``ChangePlan``, or `{"rehearse": [change]}` if forecasts are missing.
+    /// - Throws: `UserFacingError` if there is no such plan.
     public func response(
         in namespace: String, client: any ResourceClient, planning: any PlanningService, images: ImageCatalog,
         now: Timestamp
     ) async throws -> JSONValue {
-        do {
-            let applier = ObjectApplier(client: client, kinds: KindResolver(.hub), namespace: namespace)
-            var draft = try await PlanDraft(
-                manifests: manifests, cluster: cluster, applier: applier, planning: planning, images: images, now: now)
-            var (missing, notes): ([JSONValue], [String]) = ([], [])
-            if let forecasts {
-                notes = draft.addForecasts { change in
-                    guard let outcome = forecasts[Self.key(of: change)] else {
-                        missing.append(change.json)
-                        return nil
-                    }
-                    if let failure = outcome["error"] { return .failure(UserFacingError(json: failure)) }
-                    return .success(
-                        PlanForecast(json: outcome["json"] ?? [:], text: outcome["text"]?.stringValue ?? ""))
+        let applier = ObjectApplier(client: client, kinds: KindResolver(.hub), namespace: namespace)
+        var draft = try await PlanDraft(
+            manifests: manifests, cluster: cluster, applier: applier, planning: planning, images: images, now: now)
+        var (missing, notes): ([JSONValue], [String]) = ([], [])
+        if let forecasts {
+            notes = try await draft.addForecasts(client) { change in
+                guard let outcome = forecasts[Self.key(of: change)] else {
+                    missing.append(change.json)
+                    return nil
                 }
+                if let failure = outcome["error"] { return .failure(UserFacingError(json: failure)) }
+                return .success(
+                    PlanForecast(json: outcome["json"] ?? [:], text: outcome["text"]?.stringValue ?? ""))
             }
-            guard missing.isEmpty else { return ["rehearse": .array(missing)] }
-            var report = draft.report
-            for index in report.clusters.indices { report.clusters[index].plan.isFolded = !isFull }
-            return ChangePlan(report, saved: savedFor.map(draft.saved), notes: notes).json
-        } catch let failure as UserFacingError {
-            return ["error": failure.json]
-        } catch let error as StatusError where error.reason == .notFound {
-            // That status would tell the client that this server makes no plans.
-            return ["error": UserFacingError(error.message).json]
         }
+        guard missing.isEmpty else { return ["rehearse": .array(missing)] }
+        var report = draft.report
+        for index in report.clusters.indices { report.clusters[index].plan.isFolded = !isFull }
+        return ChangePlan(report, saved: savedFor.map(draft.saved), notes: notes).json
     }
 }
 

@@ -22,6 +22,19 @@ public struct CheckReport: Sendable, Hashable {
 
     public init(groups: [CheckGroup]) { self.groups = groups }
 
+    /// Reads ``json``. A result that this release does not know counts as a failure.
+    public init(json: JSONValue) {
+        groups = (json["groups"]?.arrayValue ?? []).map { group in
+            let checks = (group["checks"]?.arrayValue ?? []).map { check in
+                func text(_ key: String) -> String { check[key]?.stringValue ?? "" }
+                return CheckResult(
+                    level: CheckResult.Level(rawValue: text("result")) ?? .failure, name: text("name"),
+                    message: text("message"), hint: text("hint"))
+            }
+            return CheckGroup(name: group["name"]?.stringValue ?? "", checks: checks)
+        }
+    }
+
     public var hasPassed: Bool { !groups.contains { $0.level == .failure } }
 
     /// `{passed, groups: [{name, checks: [{name, result: Passed|Warning|Failed, message?, hint?}]}]}`.

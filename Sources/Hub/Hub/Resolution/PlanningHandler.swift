@@ -9,6 +9,7 @@ import KubeClient
 import Operations
 import Planning
 import RegistryClient
+import Reports
 import ResourceClient
 import Revisions
 
@@ -16,6 +17,7 @@ import Revisions
 ///
 ///     POST /plan/v1/namespaces/<namespace>/objects   an object, which is kept in memory for this user
 ///     POST /plan/v1/namespaces/<namespace>/plan      a `ChangeRequest` with {"objects": [digest]}, and its plan
+///     POST /plan/v1/namespaces/<namespace>/query     a `PlanQuery`, and its result
 ///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes"}
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
 ///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
@@ -24,8 +26,8 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/hub       responds with the `HubDescription`, for a move
 ///
 /// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
-/// client sends everything that is resolved, so the hub reads no Secret on its behalf. For `plan`, the hub is that
-/// client itself, with the permissions of the user.
+/// client sends everything that is resolved, so the hub reads no Secret on its behalf. For `plan` and `query`, the hub
+/// is that client itself, with the permissions of the user, and responds with `{"error"}` if there is no plan.
 struct PlanningHandler: RequestHandler {
     private static let objectLimit = 20_000
     private static let footprintLimit = 64 << 20
@@ -50,14 +52,25 @@ struct PlanningHandler: RequestHandler {
             guard request.method == "POST" else { throw StatusError(.methodNotAllowed, "plans accept only POST") }
             // The response shows the content of packs. It also identifies secret values by fingerprints, with which a
             // user could test guesses against the revisions of the project.
-            for definition in [Pack.definition, ClusterProfile.definition, Secret.definition] {
+            // A query that resolves a cluster comes back here for that.
+            for definition in path[1] == "query" ? [] : [Pack.definition, ClusterProfile.definition, Secret.definition]
+            {
                 try await require("list", definition, of: request.user, in: path[0])
             }
             guard let body = try? JSONValue(parsing: request.body) else {
                 throw StatusError(.badRequest, "the body is not a JSON document")
             }
             if path[1] == "plan", let api {
-                return .document(.init(body: try await plan(body, for: request, in: path[0], api).encoded))
+                let plan = try await withObjects(of: body, by: request.user, in: path[0]) { objects in
+                    try await run(ChangeRequest(json: body, objects: objects).response, for: request, in: path[0], api)
+                }
+                return .document(.init(body: plan.encoded))
+            }
+            if path[1] == "query", let api {
+                // Otherwise anybody could take the turns of a project.
+                let query = try PlanQuery(json: body)
+                try await require("list", query.subject, of: request.user, in: path[0])
+                return .document(.init(body: try await run(query.response, for: request, in: path[0], api).encoded))
             }
             return .document(.init(body: try await perform(path[1], body, by: request.user, in: path[0]).encoded))
         } catch let error as StatusError {
@@ -99,33 +112,36 @@ struct PlanningHandler: RequestHandler {
         }
     }
 
-    private func plan(
-        _ body: JSONValue, for request: APIRequest, in namespace: String, _ api: any RequestHandler
-    ) async throws -> JSONValue {
-        try await withObjects(of: body, by: request.user, in: namespace) { objects in
-            _ = await plans.enter(namespace)
-            defer { plans.leave(namespace) }
-            let change = ChangeRequest(json: body, objects: objects)
-            return try await firstResult(of: [
-                { @Sendable in try await response(to: change, for: request, in: namespace, api) },
-                { @Sendable in
-                    try await time.sleep(for: Self.planTimeout)
-                    throw StatusError(.timeout, "the plan takes over \(Self.planTimeout.goNotation): name a cluster")
-                },
-            ])
-        }
-    }
+    private typealias Planner =
+        @Sendable (String, any ResourceClient, any PlanningService, ImageCatalog, Timestamp) async throws -> JSONValue
 
-    private func response(
-        to change: ChangeRequest, for request: APIRequest, in namespace: String, _ api: any RequestHandler
+    /// Runs a planner as the user of `request`, when the project has its turn.
+    private func run(
+        _ planner: @escaping Planner, for request: APIRequest, in namespace: String, _ api: any RequestHandler
     ) async throws -> JSONValue {
-        try await InProcessHTTPClient.with(api, for: request, userAgent: request.userAgent) { http in
-            let url = InProcessHTTPClient.baseURL
-            let registry = RegistryClient(url: url, http: http, reachesOtherHosts: false)
-            return try await change.response(
-                in: namespace, client: KubeClient(server: url, httpClient: http, registry: .hub),
-                planning: PlanningClient(server: url, http: http, registry: registry, time: time),
-                images: ImageCatalog(registry: registry), now: time.now)
+        _ = await plans.enter(namespace)
+        defer { plans.leave(namespace) }
+        let work: @Sendable () async throws -> JSONValue = {
+            try await InProcessHTTPClient.with(api, for: request, userAgent: request.userAgent) { http in
+                let url = InProcessHTTPClient.baseURL
+                let registry = RegistryClient(url: url, http: http, reachesOtherHosts: false)
+                return try await planner(
+                    namespace, KubeClient(server: url, httpClient: http, registry: .hub),
+                    PlanningClient(server: url, http: http, registry: registry, time: time),
+                    ImageCatalog(registry: registry), time.now)
+            }
+        }
+        let deadline: @Sendable () async throws -> JSONValue = {
+            try await time.sleep(for: Self.planTimeout)
+            throw StatusError(.timeout, "the plan takes over \(Self.planTimeout.goNotation): name a cluster")
+        }
+        do {
+            return try await firstResult(of: [work, deadline])
+        } catch let failure as UserFacingError {
+            return ["error": failure.json]
+        } catch let error as StatusError where error.reason == .notFound {
+            // That status would tell the client that this server makes no plans.
+            return ["error": UserFacingError(error.message).json]
         }
     }
 

@@ -83,13 +83,10 @@ struct Approve: TerminalCommand {
             by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
             ignoresSystemPods: ignoreSystemPods, isRepair: repair)
         approval.skipsRehearsal = skipRehearsal
-        if try await connection.client.awaitsRehearsal(of: update, approval) {
-            update = try await rehearsed(update, connection, context)
-        }
+        update = try await context.rehearsed(update, before: approval, connection.client, timeout: waiting.limit)
         try Approval.check(update)
-        var preflight = UpdatePreflight(client: connection.client, images: connection.images)
-        let findings = try await preflight.check(update, now: context.time.now)
-        let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows || repair)
+        let findings = try await connection.planning.findings(about: update)
+        let preview = ApprovalPreview(update: update, findings: findings, ignoresWindows: outsideWindows || repair)
         for line in preview.lines { context.progress.event(line) }
         if !yes, context.terminal.isInteractive, try approval.patch(update) != nil {
             guard try await context.confirm("Approve this update of \(update.clusterName)?") else {
@@ -100,23 +97,5 @@ struct Approve: TerminalCommand {
         _ = try await connection.client.approve(update, approval)
         context.progress.event("approved \(update.toRevision)")
         return try await context.follow(update, to: .completion, connection.client, options, waiting)
-    }
-
-    /// Returns the update once it has its forecast, or no longer needs one.
-    private func rehearsed(
-        _ update: ClusterUpdate, _ connection: Connection, _ context: CommandContext
-    ) async throws -> ClusterUpdate {
-        context.progress.event("waiting for the hub to rehearse \(update.name); --skip-rehearsal approves without that")
-        var waiter = ObjectWaiter(
-            client: connection.client, time: context.time, progress: context.progress, timeout: waiting.limit)
-        waiter.timeoutError = UserFacingError(
-            "the hub has not rehearsed \(update.name) yet, so it was not approved",
-            hint: "try again later, or pass --skip-rehearsal")
-        return try await waiter.wait(for: update.key) { object in
-            guard let current = object.map({ ClusterUpdate($0) }) else {
-                throw UserFacingError("\(update.name) was deleted")
-            }
-            return current.awaitsRehearsal && !current.isAborted ? nil : current
-        }
     }
 }

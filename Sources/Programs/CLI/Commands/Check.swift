@@ -50,11 +50,10 @@ struct Check: TerminalCommand {
             return try await context.connected(options) { connection in
                 let (now, namespace) = (context.time.now, connection.namespace)
                 let server = try await server(connection, now: now)
-                let checker = FleetChecker(
-                    client: connection.client, planning: connection.planning, images: connection.images, now: now)
+                let checker = FleetChecker(client: connection.client, now: now)
                 let fleet =
                     try await pre
-                    ? checker.prerequisites(ofCluster: cluster, in: namespace)
+                    ? connection.planning.prerequisites(ofCluster: cluster, in: namespace)
                     : checker.clusters(named: cluster, in: allNamespaces ? nil : namespace)
                 return CheckReport(groups: [server] + fleet + (try await lostContent(connection)))
             }

@@ -55,6 +55,9 @@ extension ClusterCommand {
         @Flag(help: "Also approve the downtime in the plans.")
         var downtime = false
 
+        @Flag(help: "Do not wait for the rehearsal of each step.")
+        var skipRehearsal = false
+
         @Flag(help: "Approve every step without asking for confirmation. Required without a terminal.")
         var yes = false
 
@@ -66,14 +69,14 @@ extension ClusterCommand {
                 // The last step may have completed after an earlier command had ended.
                 let isDone = first.startsAnother && !again
                 while !isDone, request.reached < first.goal {
-                    let plan = try await request.plan(
-                        connection.client, connection.planning, images: connection.images, now: context.time.now)
+                    let plan = try await connection.planning.rotation(
+                        of: name, in: connection.namespace, toward: request.goal)
                     if dryRun {
-                        context.terminal.writeResult(options.output.render(["plan": plan.json], text: plan.text))
+                        context.terminal.writeResult(options.output.render(["plan": plan.record.json], text: plan.text))
                         return 0
                     }
                     guard try await take(request, plan, connection, context) else { return 0 }
-                    request = try await waitUntilReported(plan.revision.name, after: request, connection, context)
+                    request = try await waitUntilReported(plan.record.toRevision, after: request, connection, context)
                 }
                 let isComplete = request.reached.step == .complete
                 let hint =
@@ -89,10 +92,10 @@ extension ClusterCommand {
 
         /// Returns whether the step has completed; `false` if its update waits for a maintenance window.
         private func take(
-            _ request: RotationRequest, _ plan: ClusterPlan, _ connection: Connection, _ context: CommandContext
+            _ request: RotationRequest, _ plan: PlanSummary, _ connection: Connection, _ context: CommandContext
         ) async throws -> Bool {
             let client = connection.client
-            let key = ClusterUpdate.key(namespace: plan.namespace, name: plan.revision.name)
+            let key = plan.updateKey
             if try await client.find(key).map({ ClusterUpdate($0).awaitsApproval }) ?? true {
                 context.progress.event(plan.text.trimmingLineEnd)
                 try await confirm(request, plan, context)
@@ -101,9 +104,8 @@ extension ClusterCommand {
                     $0.map { ClusterUpdate($0) }
                 }
                 var approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
-                // The user has decided before there was an update to rehearse.
-                approval.skipsRehearsal = true
-                _ = try await client.approve(update, approval)
+                approval.skipsRehearsal = skipRehearsal
+                try await context.approve(planned: update, approval, client, timeout: timeout?.duration)
             }
             let outcome = try await waiter("completed \(key.name)", connection, context).wait(for: key) { object in
                 guard let object else { throw UserFacingError("\(key.name) was deleted") }
@@ -118,8 +120,8 @@ extension ClusterCommand {
             return false
         }
 
-        private func confirm(_ request: RotationRequest, _ plan: ClusterPlan, _ context: CommandContext) async throws {
-            if !downtime, let text = plan.plan.downtime {
+        private func confirm(_ request: RotationRequest, _ plan: PlanSummary, _ context: CommandContext) async throws {
+            if !downtime, let text = plan.record.downtime {
                 throw UserFacingError(
                     "this step causes downtime: \(text)", hint: "to approve that too, pass --downtime")
             }

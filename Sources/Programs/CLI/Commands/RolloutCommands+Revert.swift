@@ -29,26 +29,29 @@ extension RolloutCommands {
         @Flag(help: "Restore the previous profiles and variables.")
         var yes = false
 
-        @Flag(help: "Restore them, and approve the resulting update without waiting for its rehearsal.")
+        @Flag(help: "Restore them, and approve the resulting update unless it fails in its rehearsal.")
         var approve = false
+
+        @Flag(help: "With --approve, do not wait for the rehearsal.")
+        var skipRehearsal = false
 
         @Flag(help: "Also approve the downtime in the plan.")
         var downtime = false
 
         func validate() throws {
             guard approve || !downtime else { throw ValidationError("--downtime: requires --approve") }
+            guard approve || !skipRehearsal else { throw ValidationError("--skip-rehearsal: requires --approve") }
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(target.options) { connection in
                 let client = connection.client
-                let revert = try await RevertRequest(
-                    of: target.name, in: connection.namespace, client, planning: connection.planning)
-                let plan = try await revert.plan()
+                let revert = try await connection.planning.revert(of: target.name, in: connection.namespace)
+                let plan = revert.plan
                 guard yes || approve else { return preview(plan, context) }
                 context.progress.event(plan.text.trimmingLineEnd)
                 // Once the spec is written, repeating the command would undo the revert.
-                if approve, !downtime, revert.needsUpdate(plan), let text = plan.plan.downtime {
+                if approve, !downtime, revert.needsUpdate, let text = plan.record.downtime {
                     throw UserFacingError(
                         "the revert causes downtime: \(text); nothing was changed",
                         hint: "to approve that too, pass --downtime")
@@ -56,30 +59,29 @@ extension RolloutCommands {
                 try await revert.apply(with: client)
                 // --approve needs the update, so it waits for the hub even with --no-wait.
                 guard approve || !target.waiting.doesNotWait else { return show(plan, .specRestored, context) }
-                guard let update = try await waitForUpdate(revert, plan, client, context) else {
+                guard let update = try await waitForUpdate(revert, client, context) else {
                     return show(plan, .cancelled, context)
                 }
                 guard approve else { return show(plan, .proposed(update.name), context) }
-                try RevertRequest.check(update, against: plan.plan)
+                try revert.check(update)
                 var approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: downtime)
-                // The user has decided before there was an update to rehearse.
-                approval.skipsRehearsal = true
-                _ = try await client.approve(update, approval)
+                approval.skipsRehearsal = skipRehearsal
+                try await context.approve(planned: update, approval, client, timeout: target.waiting.limit)
                 return try await context.follow(update, to: .completion, client, target.options, target.waiting)
             }
         }
 
         /// Returns the update that the hub creates for the spec; `nil` if there is nothing to update.
         private func waitForUpdate(
-            _ revert: RevertRequest, _ plan: ClusterPlan, _ client: KubeClient, _ context: CommandContext
+            _ revert: RevertPlan, _ client: KubeClient, _ context: CommandContext
         ) async throws -> ClusterUpdate? {
-            let (progress, revision) = (context.progress, plan.revision.name)
+            let (progress, revision) = (context.progress, revert.plan.record.toRevision)
             let waiter = ObjectWaiter(
                 client: client, time: context.time, progress: progress, timeout: target.waiting.limit,
                 awaited: "accepted the revision \(revision)")
             progress.event("waiting for the hub to accept the revision \(revision)")
             _ = try await waiter.wait(for: revert.clusterKey) { object -> Bool? in
-                guard let object else { throw UserFacingError("cluster \(plan.plan.clusterName) was deleted") }
+                guard let object else { throw UserFacingError("cluster \(revert.clusterKey.name) was deleted") }
                 let cluster = EdgeCluster(object)
                 let summary = EdgeClusterSummary(cluster)
                 progress.event(summary.text)
@@ -88,21 +90,20 @@ extension RolloutCommands {
                 }
                 return cluster.latestRevision == revision ? true : nil
             }
-            guard revert.needsUpdate(plan) else { return nil }
-            let key = ClusterUpdate.key(namespace: plan.namespace, name: revision)
-            return try await waiter.wait(for: key) { $0.map { ClusterUpdate($0) } }
+            guard revert.needsUpdate else { return nil }
+            return try await waiter.wait(for: revert.plan.updateKey) { $0.map { ClusterUpdate($0) } }
         }
 
         // MARK: Output
 
-        private func preview(_ plan: ClusterPlan, _ context: CommandContext) -> Int32 {
+        private func preview(_ plan: PlanSummary, _ context: CommandContext) -> Int32 {
             let text = """
                 \(plan.text)
                 Nothing was changed. To revert:
                     corbel rollout revert \(target.name) -n \(plan.namespace) --yes
 
                 """
-            context.terminal.writeResult(target.options.output.render(["plan": plan.json], text: text))
+            context.terminal.writeResult(target.options.output.render(["plan": plan.record.json], text: text))
             return 0
         }
 
@@ -112,9 +113,9 @@ extension RolloutCommands {
             case proposed(String)
         }
 
-        private func show(_ plan: ClusterPlan, _ outcome: Outcome, _ context: CommandContext) -> Int32 {
-            let cluster = plan.plan.clusterName
-            var json: JSONValue = ["plan": plan.json]
+        private func show(_ plan: PlanSummary, _ outcome: Outcome, _ context: CommandContext) -> Int32 {
+            let cluster = plan.clusterName
+            var json: JSONValue = ["plan": plan.record.json]
             let text: String
             switch outcome {
             case .specRestored:

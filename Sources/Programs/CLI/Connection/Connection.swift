@@ -45,7 +45,6 @@ struct Connection: Sendable {
     var administration: AdministrationClient { AdministrationClient(server: server, http: httpClient) }
 
     /// The operating-system images at the server.
-    var images: ImageCatalog { ImageCatalog(registry: registry) }
 }
 
 extension CommandContext {

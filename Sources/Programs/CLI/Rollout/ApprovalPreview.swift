@@ -1,12 +1,12 @@
 import CorbelAPI
+import Planning
 import Reports
 import Revisions
 
 /// The plan of an update, as shown to the user who approves it.
 struct ApprovalPreview: Sendable {
     let update: ClusterUpdate
-    /// The current preflight findings; `nil` if the user may not read the objects involved.
-    var preflight: Preflight?
+    let findings: UpdateFindings
     /// Whether the user lets the update start outside the maintenance windows.
     var ignoresWindows = false
 
@@ -26,16 +26,11 @@ struct ApprovalPreview: Sendable {
         return [title] + layers + settings + sentences("restarts", plan.restarts)
             + sentences("look closely", plan.highlights) + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))
-            + sentences("when", [ignoresWindows ? nil : preflight?.window?.text].compactMap(\.self))
-            + sentences("fallback", [preflight?.fallback].compactMap(\.self))
-            + sentences("forecast", [ForecastText(update: update, after: preflight).sentence].compactMap(\.self))
-            + findings
-    }
-
-    private var findings: [String] {
-        (preflight?.findings ?? ForecastRecord(of: update)?.findings ?? []).flatMap {
-            ["  \($0.summary)", "    \($0.remedy)"]
-        }
+            + sentences("when", [ignoresWindows ? nil : findings.window].compactMap(\.self))
+            + sentences("fallback", [findings.fallback].compactMap(\.self))
+            + sentences("download", [update.forecast?.downloadBytes.map(ByteCount.text)].compactMap(\.self))
+            + sentences("forecast", [findings.forecast].compactMap(\.self))
+            + findings.findings.flatMap { ["  \($0.summary)", "    \($0.remedy)"] }
     }
 
     private func sentences(_ title: String, _ sentences: [String]) -> [String] { sentences.map { "  \(title): \($0)" } }
