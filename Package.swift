@@ -184,8 +184,9 @@ let package = Package(
         module(
             "Cluster/Planning",
             [
-                "CorbelAPI", "Digests", "Effects", "YAML", "APIMachinery", "ResourceClient", "ContentStore", "OCI",
-                "ClusterControllers", "Disruption", "EdgeClusterController", "Profiles", "Reports", "Revisions",
+                "CorbelAPI", "Digests", "Effects", "YAML", "APIMachinery", "ResourceClient", "ContentStore",
+                "ImageFormat", "OCI", "ClusterControllers", "Disruption", "EdgeClusterController", "Profiles",
+                "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
@@ -527,7 +528,10 @@ let package = Package(
             ]),
         tests(
             "Cluster/PlanningTests",
-            ["CorbelAPI", "Effects", "YAML", "Operations", "Planning", "Profiles", "Reports", "Revisions"]),
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "ImageFormat", "OCI", "Registry",
+                "Operations", "Planning", "Profiles", "Reports", "Revisions", "TestSupport",
+            ]),
         tests(
             "Cluster/ProfilesTests",
             [

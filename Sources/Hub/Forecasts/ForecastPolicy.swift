@@ -41,10 +41,8 @@ enum ForecastPolicy {
     /// - Parameters:
     ///   - revisions: At least the revisions that the cluster's hosts run, and the update's target.
     ///   - history: The updates of the cluster.
-    ///   - imageBytes: The size of the target revision's system image, if it is known.
     static func change(
-        of update: ClusterUpdate, cluster: EdgeCluster?, revisions: [ClusterRevision], history: [ClusterUpdate],
-        imageBytes: Int64?
+        of update: ClusterUpdate, cluster: EdgeCluster?, revisions: [ClusterRevision], history: [ClusterUpdate]
     ) -> Result<ProposedChange, ForecastFailure> {
         guard let cluster else {
             return .failure(ForecastFailure(.clusterMissing, "there is no cluster \(update.clusterName)"))
@@ -64,8 +62,7 @@ enum ForecastPolicy {
         }
         return .success(
             ProposedChange(
-                of: update, cluster: cluster, from: from, to: to, revisions: revisions, history: history,
-                imageBytes: imageBytes))
+                of: update, cluster: cluster, from: from, to: to, revisions: revisions, history: history))
     }
 
     /// Returns the JSON patch (RFC 6902) that sets `spec.forecast`. It tests the UID, so that it cannot apply to a

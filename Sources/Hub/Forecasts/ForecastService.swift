@@ -3,6 +3,7 @@ import ControllerRuntime
 public import CorbelAPI
 public import Effects
 public import Logging
+public import Planning
 public import ResourceClient
 public import Revisions
 
@@ -16,8 +17,8 @@ public struct ForecastService: Sendable {
 
     let client: any ResourceClient
     let rehearser: any UpdateRehearser
-    /// Returns the size of a system image or a Kubernetes image in bytes; `nil` if the hub does not have it.
-    let imageBytes: @Sendable (_ reference: String, _ project: String) async throws -> Int64?
+    /// Returns what the hub has of the images of a target revision, given the revision that the site runs.
+    let images: @Sendable (_ target: ClusterRevision, _ current: ClusterRevision) async throws -> ImageCatalog.Images
     /// Returns a revision with the objects of its layers.
     let embedded: @Sendable (ClusterRevision) async throws -> ClusterRevision
     /// Checks the objects and container images of a cluster's next revision.
@@ -29,14 +30,14 @@ public struct ForecastService: Sendable {
 
     public init(
         client: any ResourceClient, rehearser: any UpdateRehearser,
-        imageBytes: @escaping @Sendable (_ reference: String, _ project: String) async throws -> Int64?,
+        images: @escaping @Sendable (ClusterRevision, ClusterRevision) async throws -> ImageCatalog.Images,
         embedded: @escaping @Sendable (ClusterRevision) async throws -> ClusterRevision,
         checkContent: @escaping @Sendable (ClusterRevision, EdgeCluster) async throws -> ContentCheck,
         workloads: @escaping @Sendable (ObjectKey) async throws -> SiteWorkloads, time: any TimeSource, logger: Logger
     ) {
         self.client = client
         self.rehearser = rehearser
-        self.imageBytes = imageBytes
+        self.images = images
         self.embedded = embedded
         self.checkContent = checkContent
         self.workloads = workloads
@@ -164,9 +165,6 @@ public struct ForecastService: Sendable {
         let origins = update.plan.hosts.map(\.fromRevision) + [cluster?.currentRevision, update.fromRevision]
         let names = Set((origins + history.map(\.toRevision)).compactMap(\.self)).sorted()
         let revisions = try await client.find(ClusterRevision.self, namespace: update.namespace, names: names)
-        let target = revisions.first { $0.name == update.toRevision }
-        let image = await imageSize(ofAll: target?.systemImages ?? [], in: update.namespace)
-        let kubernetes = await imageSize(ofAll: target?.kubernetesImages ?? [], in: update.namespace)
         // The other revisions matter only for the preflight checks, which read no objects.
         let rehearsed = Set(origins + [update.toRevision])
         var withObjects: [ClusterRevision] = []
@@ -180,11 +178,13 @@ public struct ForecastService: Sendable {
             }
         }
         let proposal = ForecastPolicy.change(
-            of: update, cluster: cluster, revisions: withObjects, history: history, imageBytes: image.bytes)
+            of: update, cluster: cluster, revisions: withObjects, history: history)
         switch proposal {
         case .failure(let failure): return .refused(failure)
         case .success(var change):
-            change.kubernetesImageBytes = kubernetes.bytes
+            let completed = try await client.completedUpdates(in: update.namespace)
+            change.durations = change.durations.borrowing(for: change.cluster, from: completed)
+            let images = await images(of: change)
             if change.cluster.isAtSite, SiteWorkloads.affects(change.plan) {
                 change.site = try await workloads(change.cluster.key)
             }
@@ -195,9 +195,13 @@ public struct ForecastService: Sendable {
                 EdgeHost.self, namespace: update.namespace, names: update.plan.hosts.map(\.name))
             let preflight = Preflight(
                 of: change.plan, to: change.to, cluster: change.cluster, hosts: hosts, updates: history,
-                revisions: revisions, imageBytes: image.bytes, lacksImage: image.isMissing,
-                lacksKubernetesImage: kubernetes.isMissing, content: content, now: time.now)
-            return .forecast(preflight.completing(ForecastRecord(json: forecast)).json)
+                revisions: revisions, imageBytes: images.system.byteCount, lacksImage: images.system.isMissing,
+                lacksKubernetesImage: images.kubernetes.isMissing, content: content, now: time.now)
+            var record = preflight.completing(ForecastRecord(json: forecast))
+            if let bytes = images.downloadBytes {
+                (record.imageBytes, record.downloadBytes) = (images.system.byteCount, bytes)
+            }
+            return .forecast(record.json)
         }
     }
 
@@ -212,23 +216,13 @@ public struct ForecastService: Sendable {
         ])
     }
 
-    /// Returns the size of the first architecture's image, and whether that of any architecture is missing.
-    private func imageSize(ofAll images: [String], in project: String) async -> (bytes: Int64?, isMissing: Bool) {
-        var found: [(bytes: Int64?, isMissing: Bool)] = []
-        for image in images { found.append(await imageSize(of: image, in: project)) }
-        return (found.first?.bytes, found.contains { $0.isMissing })
-    }
-
-    /// Returns the size of an image, and whether it is known to be missing. An error leaves the size unknown.
-    private func imageSize(of reference: String, in project: String) async -> (bytes: Int64?, isMissing: Bool) {
-        guard let image = ImageDigest.of(reference: reference) else { return (nil, false) }
+    /// After an error, nothing is known about the images.
+    private func images(of change: ProposedChange) async -> ImageCatalog.Images {
         do {
-            let bytes = try await imageBytes(reference, project)
-            return (bytes, bytes == nil)
+            return try await images(change.to, change.from)
         } catch {
-            logger.warning(
-                "cannot determine the size of an image", metadata: ["image": "\(image)", "error": "\(error)"])
-            return (nil, false)
+            logger.warning("cannot read the images", metadata: ["revision": "\(change.to.name)", "error": "\(error)"])
+            return ImageCatalog.Images()
         }
     }
 

@@ -47,9 +47,12 @@ public struct SimulationConfiguration: Sendable {
     /// ``StepDurations/defaults``, because scripts inject faults at fixed times.
     var durations = StepDurations(seconds: [
         .download: 20...120, .write: 20...60, .restart: 17...50, .validate: 65...65, .upgrade: 10...40,
+        .reconfigure: 3...5,
     ])
     /// In a rehearsal, the pools of the user's cluster.
     var pools: [HostPool]?
+    /// In a rehearsal, how long the site's pods take to become ready.
+    var podStartTimes = PodStartTimes()
     /// In a rehearsal, `spec.update` of the user's cluster.
     var updatePolicy = UpdatePolicy()
 
@@ -59,7 +62,8 @@ public struct SimulationConfiguration: Sendable {
     var hasProvider: Bool { clusters.first?.isProvisioned == true }
 
     /// Whether DaemonSets have pods, as they do in a rehearsal. Elsewhere, one system pod on each node stands for them.
-    var runsDaemonSets: Bool { pools != nil }
+    var runsDaemonSets: Bool { isRehearsal }
+    var isRehearsal: Bool { pools != nil }
 
     /// Whether the reconcilers and hosts are unmodified, so that runs can share a converged world.
     var isUnmodified: Bool {

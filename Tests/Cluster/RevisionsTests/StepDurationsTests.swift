@@ -7,10 +7,15 @@ import Testing
 struct StepDurationsTests {
     /// Returns an update in which a host entered each phase after the given number of seconds.
     private func update(
-        _ name: String, of host: String = "a", startedAt start: Int64 = 0, _ phases: [(String, Int64)]
+        _ name: String, of host: String = "a", startedAt start: Int64 = 0, impact: Impact = .repave,
+        upgrades: Bool = false, _ phases: [(String, Int64)]
     ) -> ClusterUpdate {
         func timestamp(_ seconds: Int64) -> JSONValue { .string(Timestamp(seconds: 1_700_000_000 + seconds).rfc3339) }
         var update = ClusterUpdate(namespace: "default", name: name)
+        update.plan.hosts = [.init(name: host, pool: "all", role: .controlPlane, impact: impact, fromRevision: nil)]
+        update.plan.layers = [
+            PlanRecord.Layer(json: ["profile": "shop", "type": "k8s", "impact": upgrades ? "RollingUpgrade" : "NoOp"])
+        ]
         update.json["status"] = [
             "startedAt": timestamp(start),
             "hosts": [
@@ -47,7 +52,8 @@ struct StepDurationsTests {
         #expect(durations[.restart].range == .seconds(40)...(.seconds(40)))
         #expect(durations[.validate].range == .seconds(70)...(.seconds(70)))
         #expect(durations[.upgrade] == StepDurations.defaults[.upgrade] && durations.source == .mixed)
-        let patch = update("patch", [("Prepared", 0), ("Applying", 5), ("Validating", 35), ("Done", 47)])
+        let patch = update(
+            "patch", upgrades: true, [("Prepared", 0), ("Applying", 5), ("Validating", 30), ("Done", 45)])
         let upgraded = StepDurations(observedIn: [patch])
         #expect(upgraded[.upgrade] == .init(atLeast: .seconds(24), atMost: .seconds(36), observations: 1))
         #expect(upgraded[.validate].observations == 0, "a host that did not restart does not count")
@@ -58,9 +64,37 @@ struct StepDurationsTests {
         let phases: [(String, Int64)] = [
             ("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230),
         ]
-        let repave = StepDurations(observedIn: [update("u", [("Writing", 0)] + phases)])
+        let repave = StepDurations(observedIn: [update("u", upgrades: true, phases)])
         #expect(repave[.upgrade] == .init(atLeast: .seconds(80), atMost: .seconds(120), observations: 1))
         #expect(StepDurations(observedIn: [update("u", phases)])[.upgrade].observations == 0)
+    }
+
+    @Test("A restart of the kubelet is no upgrade, and a reboot tells how long a new OS image takes to validate")
+    func learnsAcrossKinds() {
+        let restart = update("k", impact: .serviceRestart, [("Applying", 0), ("Validating", 3), ("Done", 30)])
+        var reboot = update("r", impact: .reboot, [("Rebooting", 0), ("Validating", 20), ("Done", 60)])
+        reboot.hostStatuses[0].lastDrainSeconds = 35
+        let durations = StepDurations(observedIn: [restart, reboot])
+        #expect(durations.ownSteps == [.drain, .restart, .validate, .reconfigure])
+        #expect(durations[.reconfigure].range == .seconds(16)...(.seconds(24)))
+        #expect(durations[.validate].range == .seconds(72)...(.seconds(108)))
+        #expect(durations[.drain].range == .seconds(28)...(.seconds(42)))
+    }
+
+    @Test("A step that a cluster has not been through takes as long as in clusters with the same profile")
+    func borrowsFromSimilarClusters() {
+        func cluster(using profile: String) -> EdgeCluster {
+            var cluster = EdgeCluster(namespace: "default", name: "new")
+            cluster.profiles = [ProfileReference { $0.name = profile }]
+            return cluster
+        }
+        let others = [update("u", of: "elsewhere", repave(download: 500))]
+        let borrowed = StepDurations.defaults.borrowing(for: cluster(using: "shop"), from: others)
+        #expect(borrowed[.download].range == .seconds(400)...(.seconds(600)) && borrowed.source == .similarClusters)
+        #expect(StepDurations(json: borrowed.json) == borrowed)
+        #expect(StepDurations.defaults.borrowing(for: cluster(using: "clinic"), from: others) == .defaults)
+        let own = StepDurations(observedIn: [update("u", repave(download: 100))])
+        #expect(own.borrowing(for: cluster(using: "shop"), from: others) == own)
     }
 
     @Test("A restart lasts until the host validates, also if it reports that it applies its configuration")

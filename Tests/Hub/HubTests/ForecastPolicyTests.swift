@@ -54,7 +54,7 @@ struct ForecastPolicyTests {
         _ update: ClusterUpdate, _ cluster: EdgeCluster?, _ revisions: [ClusterRevision]
     ) -> Result<ProposedChange, ForecastFailure> {
         ForecastPolicy.change(
-            of: update, cluster: cluster, revisions: revisions, history: [], imageBytes: 1_500_000_000)
+            of: update, cluster: cluster, revisions: revisions, history: [])
     }
 
     @Test("An update that lacks other objects, or that is too large, is not rehearsed")

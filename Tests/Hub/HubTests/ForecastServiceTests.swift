@@ -130,7 +130,7 @@ struct ForecastServiceTests {
         // Forecasts do not depend on a readable disk.
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: fixture.rehearser,
-            imageBytes: { _, _ in throw EffectError(.ioError, "unreadable") },
+            images: { _, _ in throw EffectError(.ioError, "unreadable") },
             embedded: { $0 }, checkContent: { _, _ in content }, workloads: { _ in SiteWorkloads() },
             time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in

@@ -197,13 +197,37 @@ struct RehearsalTests {
         var (from, to) = (revision(1), revision(2, kubernetes: "1.33.7"))
         from.kubernetesImage = "k8s:1@" + SimulatedProfiles.digest(ofSystem: "1.33.6")
         to.kubernetesImage = "k8s:2@" + SimulatedProfiles.digest(ofSystem: "1.33.7")
-        let (rehearsal, proposed) = try rehearsal(of: to, from: from)
-        var change = proposed
-        change.kubernetesImageBytes = 300_000_000
-        let run = rehearsal.run(1)
+        let run = try rehearsal(of: to, from: from).0.run(1)
         #expect(run.ending == .completes)
         #expect(run.hosts.allSatisfy { ($0.down ?? .seconds(999)) <= .seconds(15) }, "\(run.hosts)")
-        #expect(Forecast(of: change, runs: [run], trials: []).kubernetesImageBytes == 300_000_000)
+    }
+
+    @Test("The upgrade of the only API server is an outage")
+    func countsRestartOfAPIServer() throws {
+        var alone = cluster
+        alone.pools = [cluster.pools[0]]
+        alone.pools[0].hosts = ["m1"]
+        let run = try rehearsal(of: revision(2, kubernetes: "1.33.7"), alone).0.run(1)
+        #expect(run.ending == .completes && run.apiDowntime >= .seconds(15), "\(run.apiDowntime)")
+    }
+
+    @Test("Pods take as long to start as they did at the site", arguments: [(2, 30...42), (100, 120...240)])
+    func usesStartTimesOfSite(seconds: Int64, total: ClosedRange<Int64>) throws {
+        var pod = Pod(namespace: "till", name: "till-1")
+        pod.nodeName = "w1"
+        pod.labels = ["app": "till"]
+        pod.json["metadata", "ownerReferences"] = [
+            ["apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "till", "uid": "a", "controller": true]
+        ]
+        pod.set(Condition(ConditionType("PodScheduled"), .isTrue, reason: "A"), now: Timestamp(seconds: 0))
+        pod.set(Condition(.ready, .isTrue, reason: "A"), now: Timestamp(seconds: seconds))
+        let site = SiteWorkloads(nodes: [Node(name: "w1")], pods: [pod], budgets: [])
+        let strategy: JSONValue = ["type": "Recreate"]
+        let run = try rehearsal(
+            of: revision(2, tills: tills(maxUnavailable: 1, image: "two", strategy: strategy)),
+            from: revision(1, tills: tills(maxUnavailable: 1, strategy: strategy)), site: site
+        ).0.run(1)
+        #expect(run.ending == .completes && total.contains(run.length.components.seconds), "\(run.length)")
     }
 
     @Test("A failed or absent host stops the rollout, and the API stays available")
@@ -511,7 +535,7 @@ struct RehearsalTests {
             let (_, change) = try rehearsal(of: revision(2, os: "6.0.0"))
             let timed = ProposedChange(
                 cluster: cluster, from: change.from, to: change.to, plan: change.plan,
-                durations: StepDurations(observedIn: updates), imageBytes: 1_730_000_000)
+                durations: StepDurations(observedIn: updates))
             let rehearsal = try Rehearsal(of: timed)
             return Forecast(of: timed, runs: [rehearsal.run(1), rehearsal.run(2)], trials: [])
         }
@@ -544,8 +568,6 @@ struct RehearsalTests {
             // By default up to 50 seconds, and the same 40 seconds, with the same margin.
             #expect(downBefore.atMost <= .seconds(110), "\(downBefore)")
         }
-        #expect(slow.json["fetch"] == ["imageBytes": 1_730_000_000, "hosts": 5, "totalBytes": 8_650_000_000])
-        #expect(slow.text.contains("5 hosts download 1.73 GB each, 8.65 GB in total"))
     }
 
     @Test("An update of many machines that start slowly completes, although it takes hours")

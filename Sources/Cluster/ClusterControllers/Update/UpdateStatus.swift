@@ -111,6 +111,11 @@ public struct UpdateStatus {
         entry.phase = host.phase
         entry.since = (previous?.phase == host.phase ? previous?.since : nil) ?? now
         entry.drainedSeconds = interruptedDrains(of: host, previous, watchedSince, now: now)
+        entry.lastDrainSeconds = previous?.lastDrainSeconds
+        if previous?.phase == .draining, host.phase == .drained || host.phase == .applying, let since = previous?.since
+        {
+            entry.lastDrainSeconds = max(0, Int((now - since).components.seconds))
+        }
         entry.startedAt = previous?.startedAt ?? (host.hasStartedDisruption ? now : nil)
         if host.taskStatus?.phase == .done || host.stage == .done {
             entry.completedAt = previous?.completedAt ?? (host.task != nil ? now : nil)

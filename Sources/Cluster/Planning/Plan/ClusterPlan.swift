@@ -33,7 +33,8 @@ public struct ClusterPlan: Sendable, Hashable {
     var hasChanges: Bool { plan.hasChanges || !membership.isEmpty }
 
     /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
-    /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`), the start
+    /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`),
+    /// `downloadBytes`, the start
     /// of the next maintenance window (`windowOpensAt`), the date `kubernetesEndOfLife`, and the `forecast` of the
     /// requested rehearsal or else of the pending update.
     public var json: JSONValue {
@@ -46,6 +47,7 @@ public struct ClusterPlan: Sendable, Hashable {
         json["contentCheck"] = preflight?.content?.json
         json["contentCheck"]?["findings"] = nil
         json["fallback"] = preflight?.fallback.map { .string($0) }
+        json["downloadBytes"] = images.downloadBytes.map { .integer($0) }
         json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }
         json["kubernetesEndOfLife"] = preflight?.endOfLife.map { .string($0.date) }
         json["forecast"] = (requestedForecast ?? pendingForecast)?.json
@@ -70,7 +72,8 @@ public struct ClusterPlan: Sendable, Hashable {
         let checks = preflight?.content?.sentence.map { "\nChecks:\n    \($0)\n" } ?? ""
         let support = preflight?.endOfLife.map { "\nSupport:\n    \($0.sentence)\n" } ?? ""
         let fallback = preflight?.fallback.map { "\nFallback:\n    \($0)\n" } ?? ""
-        let sections = [progress, plan.text, window, fallback, members, hasChanges ? support : "", checks]
+        let download = images.downloadBytes.map { "\nDownload:\n    \(ByteCount.sentence(downloading: $0))\n" } ?? ""
+        let sections = [progress, plan.text, download, window, fallback, members, hasChanges ? support : "", checks]
         return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
     }

@@ -16,7 +16,7 @@ enum FleetDurations {
         var shared = observed
         // Group by the observed steps first, so that defaults are never mixed with observations.
         let byHistory = Dictionary(grouping: observed.indices) { index in
-            StepDurations.Step.allCases.filter { observed[index][$0].observations > 0 }
+            [observed[index].ownSteps, observed[index].borrowedSteps]
         }
         for clusters in byHistory.values {
             let sorted = clusters.sorted { (observed[$0].longest, $0) < (observed[$1].longest, $1) }
@@ -44,6 +44,7 @@ extension StepDurations {
             record.atLeastSeconds = Int(least.components.seconds)
             record.atMostSeconds = Int(most.components.seconds)
             record.observations = entries.reduce(0) { $0 + $1.observations }
+            record.isBorrowed = entries.contains(where: \.isBorrowed)
             return record
         }
         self.init(json: .array(steps.map(\.json)))

@@ -1,31 +1,57 @@
 public import ContentStore
-import CorbelAPI
+public import CorbelAPI
+import ImageFormat
+import OCI
 import Revisions
 
-/// The system images and Kubernetes images at the hub. Each image is looked up once.
+/// The OS images and Kubernetes images at the hub. Each image is looked up once.
 public struct ImageCatalog: Sendable {
     /// What the hub reports about an image. By default, nothing is known.
-    struct Status: Sendable, Hashable {
-        var byteCount: Int64?
-        var isMissing = false
+    public struct Status: Sendable, Hashable {
+        public var byteCount: Int64?
+        public var isMissing = false
     }
 
     /// What the hub reports about the images of a revision.
-    struct Images: Sendable, Hashable {
-        var system = Status()
-        var kubernetes = Status()
+    public struct Images: Sendable, Hashable {
+        public var system = Status()
+        public var kubernetes = Status()
+        /// The bytes that a site downloads for them; `nil` if they are the same as before, or if that is not known.
+        public var downloadBytes: Int64?
+
+        public init() {}
     }
 
     private let registry: any ContentSource
     private var cache: [String: Status] = [:]
+    private var downloads: [[String?]: Int64] = [:]
 
     public init(registry: any ContentSource) { self.registry = registry }
 
     /// Returns the status of a revision's images. Nothing is known about an image that is not referenced by digest.
-    mutating func status(of revision: ClusterRevision) async throws -> Images {
-        let system = try await status(ofAll: revision.systemImages, in: revision.namespace)
-        let kubernetes = try await status(ofAll: revision.kubernetesImages, in: revision.namespace)
-        return Images(system: system, kubernetes: kubernetes)
+    ///
+    /// - Parameter current: The revision that the site runs, if the size of the download is wanted.
+    public mutating func status(
+        of revision: ClusterRevision, after current: ClusterRevision? = nil
+    ) async throws -> Images {
+        let project = revision.namespace
+        var images = Images()
+        images.system = try await status(ofAll: revision.systemImages, in: project)
+        images.kubernetes = try await status(ofAll: revision.kubernetesImages, in: project)
+        guard let current else { return images }
+        let pairs = [
+            (revision.systemImages.first, current.systemImages.first),
+            (revision.kubernetesImages.first, current.kubernetesImages.first),
+        ]
+        for case (let new?, let old) in pairs
+        where ImageDigest.of(reference: new) != ImageDigest.of(reference: old ?? "") {
+            guard let bytes = try await missingBytes(of: new, given: old, in: project) else {
+                images.downloadBytes = nil
+                break
+            }
+            images.downloadBytes = (images.downloadBytes ?? 0) + bytes
+        }
+        return images
     }
 
     /// Returns the size of the first architecture's image, and whether that of any architecture is missing.
@@ -49,5 +75,26 @@ public struct ImageCatalog: Sendable {
         }
         cache[key] = status
         return status
+    }
+
+    /// Compares the chunks of two images as a host does. Without readable indexes, a host downloads all of the image.
+    private mutating func missingBytes(of new: String, given old: String?, in project: String) async throws -> Int64? {
+        if let known = downloads[[project, new, old]] { return known }
+        guard let target = try await bytes(of: new, in: project) else { return nil }
+        var missing = target.size
+        if let old, let seed = try await bytes(of: old, in: project), let file = try? await ImageFile(target),
+            let delta = try? await ImageDelta(to: file, from: [seed])
+        {
+            missing = delta.fetchedBytes
+        }
+        downloads[[project, new, old]] = missing
+        return missing
+    }
+
+    private mutating func bytes(of image: String, in project: String) async throws -> ImageBytes? {
+        guard let size = try await status(of: image, in: project).byteCount,
+            let digest = ImageDigest.of(reference: image).flatMap({ Digest($0) })
+        else { return nil }
+        return ImageBytes(blob: digest, size: size, in: .content(of: project), of: registry)
     }
 }

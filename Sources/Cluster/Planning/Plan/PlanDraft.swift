@@ -136,7 +136,7 @@ public struct PlanDraft: Sendable {
     /// Adds a plan to the report, with its preflight findings.
     private mutating func add(_ plan: ClusterPlan, from input: PlanInput, now: Timestamp) async throws {
         var plan = plan
-        plan.images = try await images.status(of: plan.revision)
+        plan.images = try await images.status(of: plan.revision, after: input.current)
         let content = try await contentCheck(of: plan, from: input)
         let leaving = plan.membership.filter { !$0.joins }.map(\.host)
         if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan) || !leaving.isEmpty {
@@ -198,8 +198,15 @@ public struct PlanDraft: Sendable {
     ///
     /// - Parameter forecast: Returns the outcome of a change's rehearsal; `nil` if there is none yet. The
     ///   change's revisions only refer to their layers.
-    mutating func addForecasts(_ forecast: (ProposedChange) -> Result<PlanForecast, UserFacingError>?) -> [String] {
-        let durations = FleetDurations.shared(inputs.map(\.durations))
+    mutating func addForecasts(
+        _ client: any ResourceClient, _ forecast: (ProposedChange) -> Result<PlanForecast, UserFacingError>?
+    ) async throws -> [String] {
+        var completed: [String: [ClusterUpdate]] = [:]
+        for project in Set(inputs.map(\.cluster.namespace)) {
+            completed[project] = try await client.completedUpdates(in: project)
+        }
+        let durations = FleetDurations.shared(
+            inputs.map { $0.durations.borrowing(for: $0.cluster, from: completed[$0.cluster.namespace] ?? []) })
         var notes: [String] = []
         for (index, plan) in report.clusters.enumerated() where plan.plan.hasChanges {
             let input = inputs[index]
@@ -209,8 +216,7 @@ public struct PlanDraft: Sendable {
             }
             var change = ProposedChange(
                 cluster: input.cluster, from: current, to: plan.revision, plan: plan.plan,
-                revisions: input.ownRevisions, durations: durations[index], imageBytes: plan.images.system.byteCount,
-                kubernetesImageBytes: plan.images.kubernetes.byteCount)
+                revisions: input.ownRevisions, durations: durations[index])
             change.site = plan.site
             change.findPrecedents(in: input.ownUpdates)
             switch forecast(change) {

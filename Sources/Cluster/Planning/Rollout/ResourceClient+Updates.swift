@@ -19,6 +19,14 @@ extension ResourceClient {
         return updates
     }
 
+    /// Returns some of a project's completed updates, for the forecasts of clusters that have no history.
+    public func completedUpdates(in namespace: String) async throws -> [ClusterUpdate] {
+        var options = ListOptions(namespace: namespace)
+        options.fieldSelector = "status.phase=\(ClusterUpdate.Phase.completed.rawValue)"
+        options.limit = 40
+        return try await list(ClusterUpdate.groupKind, options).items.map { ClusterUpdate($0) }
+    }
+
     /// Returns whether the hub would refuse an approval now because it has not rehearsed the update yet.
     public func awaitsRehearsal(of update: ClusterUpdate, _ approval: Approval) async throws -> Bool {
         guard update.awaitsRehearsal, !update.isAborted, let body = try? approval.patch(update) else { return false }

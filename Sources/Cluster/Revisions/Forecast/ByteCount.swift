@@ -12,3 +12,10 @@ public enum ByteCount {
         return "\(whole).\(fraction < 10 ? "0" : "")\(fraction) \(unit)"
     }
 }
+
+extension ByteCount {
+    /// Describes the download of an update's images.
+    public static func sentence(downloading bytes: Int64) -> String {
+        "The site downloads \(text(bytes)) once for all hosts: the parts of the new images that it lacks."
+    }
+}

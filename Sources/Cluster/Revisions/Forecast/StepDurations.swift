@@ -1,7 +1,7 @@
 public import CorbelAPI
 
 /// How long the steps of an update take on each host. The sources are, in this order: the host's own history, that of
-/// the cluster's other hosts, and ``defaults``.
+/// the cluster's other hosts, that of similar clusters, and ``defaults``.
 public struct StepDurations: Sendable, Hashable {
     public typealias Step = ForecastRecord.Step.Name
 
@@ -10,6 +10,8 @@ public struct StepDurations: Sendable, Hashable {
         public var atMost: Duration
         /// How often the step was observed; 0 for a default.
         public var observations: Int
+        /// Whether the observations are those of similar clusters.
+        public var isBorrowed = false
 
         public var range: ClosedRange<Duration> { atLeast...atMost }
     }
@@ -35,7 +37,8 @@ public struct StepDurations: Sendable, Hashable {
     /// The durations assumed for a cluster without history. They are the ranges measured on real Kubernetes
     /// (docs/development/benchmarks.md), with time added to `restart` for the firmware and the kernel.
     public static let defaults = StepDurations(seconds: [
-        .download: 20...120, .write: 10...90, .restart: 17...50, .validate: 75...110, .upgrade: 120...165,
+        .download: 20...120, .write: 10...90, .drain: 2...10, .restart: 17...50, .validate: 75...110,
+        .upgrade: 120...165, .reconfigure: 5...25,
     ])
 
     /// How long the step takes on any host of the cluster.
@@ -65,8 +68,32 @@ public struct StepDurations: Sendable, Hashable {
 
     /// Where the durations come from.
     public var source: ForecastRecord.DurationSource {
-        let known = Step.allCases.count { self[$0].observations > 0 }
-        return known == 0 ? .defaults : known == Step.allCases.count ? .history : .mixed
+        if ownSteps.isEmpty { return borrowedSteps.isEmpty ? .defaults : .similarClusters }
+        return ownSteps == Step.allCases ? .history : .mixed
+    }
+
+    /// The steps that the cluster has been through itself.
+    public var ownSteps: [Step] { Step.allCases.filter { self[$0].observations > 0 && !self[$0].isBorrowed } }
+
+    /// The steps that only similar clusters have been through.
+    public var borrowedSteps: [Step] { Step.allCases.filter { self[$0].isBorrowed } }
+
+    /// Returns the durations with those of similar clusters in place of the defaults. A cluster is similar if it has
+    /// had an update of one of the same profiles, which suggests the same images and the same kind of machine.
+    ///
+    /// - Parameter updates: Completed updates of the project.
+    public func borrowing(for cluster: EdgeCluster, from updates: [ClusterUpdate]) -> StepDurations {
+        let profiles = Set(cluster.profiles.map { $0.name })
+        let similar = StepDurations(
+            observedIn: updates.filter { update in
+                update.clusterName != cluster.name && update.plan.layers.contains { profiles.contains($0.profile) }
+            })
+        var durations = self
+        for step in similar.ownSteps where self[step].observations == 0 {
+            durations.entries[step] = similar[step]
+            durations.entries[step]?.isBorrowed = true
+        }
+        return durations
     }
 }
 
@@ -79,14 +106,25 @@ extension StepDurations {
     /// - Parameter updates: The updates of one cluster.
     public init(observedIn updates: [ClusterUpdate]) {
         var observed: [Step: [(host: String, duration: Duration)]] = [:]
-        for host in updates.sortedByStart.reversed().flatMap({ $0.hostStatuses }) {
-            for (step, duration) in Self.steps(of: host) { observed[step, default: []].append((host.name, duration)) }
+        var workers: Set<String> = []
+        for update in updates.sortedByStart.reversed() {
+            let upgrades = update.plan.layers.contains { $0.type == .k8s && $0.impact >= .rollingUpgrade }
+            workers.formUnion(update.plan.hosts.filter { $0.role == .worker }.map { $0.name })
+            for host in update.hostStatuses {
+                for (step, duration) in Self.steps(of: host, upgrades: upgrades, in: update.plan) {
+                    observed[step, default: []].append((host.name, duration))
+                }
+            }
         }
         entries = Self.defaults.entries
         for (step, all) in observed {
             let byHost = Dictionary(grouping: all, by: \.host).mapValues { Self.withoutOutliers($0.map(\.duration)) }
             for (host, durations) in byHost { hostEntries[host, default: [:]][step] = Self.entry(durations) }
-            let recent = all.prefix(Self.observationLimit).filter { byHost[$0.host]?.contains($0.duration) ?? false }
+            // A worker has no control plane to upgrade, so it says nothing about hosts that have one.
+            let typical = all.filter { step != .upgrade || !workers.contains($0.host) }
+            let recent = typical.prefix(Self.observationLimit).filter {
+                byHost[$0.host]?.contains($0.duration) ?? false
+            }
             entries[step] = Self.entry(recent.map(\.duration)) ?? entries[step]
         }
     }
@@ -100,22 +138,37 @@ extension StepDurations {
     }
 
     /// Returns the steps of a host whose update succeeded.
-    private static func steps(of host: HostRolloutStatus) -> [(Step, Duration)] {
-        var phases = host.transitions.compactMap { transition -> (HostTaskStatus.Phase, Timestamp)? in
+    ///
+    /// - Parameter upgrades: Whether the update changes the version or the image of Kubernetes.
+    private static func steps(of host: HostRolloutStatus, upgrades: Bool, in plan: PlanRecord) -> [(Step, Duration)] {
+        let phases = host.transitions.compactMap { transition -> (HostTaskStatus.Phase, Timestamp)? in
             guard let phase = transition.phase, let since = transition.since else { return nil }
             return (phase, since)
         }
         guard phases.last?.0 == .done else { return [] }
-        // `Applying` after a reboot is recorded only if it lasts long enough, so it counts as part of the restart.
-        if let reboot = phases.lastIndex(where: { $0.0 == .rebooting }), phases[reboot + 1].0 == .applying {
-            phases.remove(at: reboot + 1)
+        func time(from start: HostTaskStatus.Phase, to end: HostTaskStatus.Phase) -> Duration? {
+            guard let first = phases.first(where: { $0.0 == start }), let last = phases.last(where: { $0.0 == end }),
+                last.1 > first.1
+            else { return nil }
+            return last.1 - first.1
         }
-        let restarts = phases.contains { $0.0 == .rebooting }
-        let writes = phases.contains { $0.0 == .writing }
-        return zip(phases, phases.dropFirst()).compactMap { start, end in
-            guard let step = Step(from: start.0, to: end.0, restarts: restarts, writes: writes) else { return nil }
-            return end.1 > start.1 ? (step, end.1 - start.1) : nil
+        var steps: [(Step, Duration?)] = [
+            (.download, time(from: .downloading, to: .writing)), (.write, time(from: .writing, to: .prepared)),
+            (.drain, host.lastDrainSeconds.map { .seconds($0) }), (.restart, time(from: .rebooting, to: .validating)),
+        ]
+        let impact = plan.hosts.first { $0.name == host.name }?.impact
+        // The fixed periods of validation are taken out or evened out, so that one kind of update informs the others.
+        let untilBack = time(from: .applying, to: .done).map { max(.seconds(1), $0 - Defaults.settlePeriod) }
+        if phases.contains(where: { $0.0 == .rebooting }) {
+            let shorter = impact == .reboot ? Defaults.trialPeriod - Defaults.settlePeriod : .zero
+            steps.append((.validate, time(from: .validating, to: .done).map { $0 + shorter }))
+            if upgrades { steps.append((.upgrade, time(from: .applying, to: .rebooting))) }
+        } else if upgrades {
+            steps.append((.upgrade, untilBack))
+        } else if impact == .serviceRestart {
+            steps.append((.reconfigure, untilBack))
         }
+        return steps.compactMap { step, duration in duration.map { (step, $0) } }
     }
 
     private static func entry(_ durations: [Duration]) -> Entry? {
@@ -135,27 +188,13 @@ extension StepDurations {
     }
 }
 
-extension StepDurations.Step {
-    fileprivate init?(from start: HostTaskStatus.Phase, to end: HostTaskStatus.Phase, restarts: Bool, writes: Bool) {
-        switch (start, end) {
-        case (.downloading, .writing): self = .download
-        case (.writing, .prepared): self = .write
-        case (.rebooting, .validating): self = .restart
-        case (.validating, .done) where restarts: self = .validate
-        case (.applying, .validating) where !restarts: self = .upgrade
-        // Outside a repave, `Applying` before a reboot may only have written settings.
-        case (.applying, .rebooting) where writes: self = .upgrade
-        default: return nil
-        }
-    }
-}
-
 extension StepDurations {
     /// The durations of all steps, in the order of an update.
     public var records: [ForecastRecord.Step] {
         Step.allCases.map { step in
             var record = ForecastRecord.Step(json: self[step].record.json)
             record.step = step
+            record.isBorrowed = self[step].isBorrowed
             record.hosts = hostEntries.sorted { $0.key < $1.key }.compactMap { host, entries in
                 var hostRecord = entries[step]?.record
                 hostRecord?.name = host
@@ -175,6 +214,7 @@ extension StepDurations {
             let range = ForecastRecord.HostStep(json: record.json)
             guard let step = record.step, let entry = Entry(record: range) else { continue }
             entries[step] = entry
+            entries[step]?.isBorrowed = record.isBorrowed
             for host in record.hosts {
                 guard let name = host.name, let durations = Entry(record: host) else { continue }
                 hostEntries[name, default: [:]][step] = durations

@@ -25,8 +25,7 @@ public struct ChangeShape: Sendable {
         var aliased = ProposedChange(
             cluster: names.aliased(change.cluster), from: from, to: to,
             plan: UpdatePlan(names.aliased(change.plan), from: from, to: to), revisions: revisions,
-            durations: change.durations.renamed(names.alias(forHost:)), imageBytes: change.imageBytes,
-            kubernetesImageBytes: change.kubernetesImageBytes)
+            durations: change.durations.renamed(names.alias(forHost:)))
         let manifests = history.flatMap(\.layers).flatMap(\.manifests)
         aliased.site = change.site.rehearsed.renamed(names.alias(forHost:), for: manifests)
         aliased.precedents = change.precedents

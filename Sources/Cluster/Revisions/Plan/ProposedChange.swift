@@ -13,10 +13,6 @@ public struct ProposedChange: Sendable, Hashable {
     public var durations: StepDurations
     /// Revisions other than `from` and `to` that hosts run after an interrupted rollout, oldest first.
     public var origins: [ClusterRevision]
-    /// The size of the operating-system image, if known.
-    public var imageBytes: Int64?
-    /// The size of the Kubernetes image, if known.
-    public var kubernetesImageBytes: Int64?
     /// What runs at the site; empty if the change does not depend on it.
     public var site = SiteWorkloads()
     /// How long the cluster's earlier updates of the same kind took, in whole seconds.
@@ -25,16 +21,13 @@ public struct ProposedChange: Sendable, Hashable {
     /// - Parameter revisions: Revisions of the cluster, including all that hosts run according to the plan.
     public init(
         cluster: EdgeCluster, from: ClusterRevision, to: ClusterRevision, plan: UpdatePlan,
-        revisions: [ClusterRevision] = [], durations: StepDurations = .defaults, imageBytes: Int64? = nil,
-        kubernetesImageBytes: Int64? = nil
+        revisions: [ClusterRevision] = [], durations: StepDurations = .defaults
     ) {
         self.cluster = cluster
         self.from = from
         self.to = to
         self.plan = plan
         self.durations = durations
-        self.imageBytes = imageBytes
-        self.kubernetesImageBytes = kubernetesImageBytes
         let origins = Set(plan.hosts.compactMap { $0.fromRevision }).subtracting([from.name, to.name])
         self.origins = revisions.filter { origins.contains($0.name) }.sorted { $0.precedes($1) }
     }
@@ -48,25 +41,21 @@ public struct ProposedChange: Sendable, Hashable {
     ///   - history: The cluster's updates.
     public init(
         of update: ClusterUpdate, cluster: EdgeCluster, from: ClusterRevision, to: ClusterRevision,
-        revisions: [ClusterRevision], history: [ClusterUpdate], imageBytes: Int64? = nil
+        revisions: [ClusterRevision], history: [ClusterUpdate]
     ) {
         self.init(
             cluster: cluster, from: from, to: to, plan: UpdatePlan(update.plan, from: from, to: to),
-            revisions: revisions, durations: StepDurations(observedIn: history), imageBytes: imageBytes)
+            revisions: revisions, durations: StepDurations(observedIn: history))
         findPrecedents(in: history)
     }
 
-    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, site, precedents,
-    /// imageBytes?, kubernetesImageBytes?}`.
+    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, site, precedents}`.
     public var json: JSONValue {
-        var json: JSONValue = [
+        [
             "cluster": cluster.json, "from": from.json, "to": to.json, "plan": plan.record.json,
             "origins": .array(origins.map(\.json)), "durations": durations.json, "site": site.json,
             "precedents": .array(precedents.map { .integer($0.components.seconds) }),
         ]
-        json["imageBytes"] = imageBytes.map { .integer($0) }
-        json["kubernetesImageBytes"] = kubernetesImageBytes.map { .integer($0) }
-        return json
     }
 
     /// - Throws: `badRequest` naming the missing field.
@@ -82,9 +71,7 @@ public struct ProposedChange: Sendable, Hashable {
             cluster: EdgeCluster(json: try part("cluster")), from: from, to: to,
             plan: UpdatePlan(PlanRecord(json: try part("plan")), from: from, to: to),
             revisions: (json["origins"]?.arrayValue ?? []).map(ClusterRevision.init(json:)),
-            durations: StepDurations(json: json["durations"] ?? []),
-            imageBytes: json["imageBytes"]?.intValue.map(Int64.init),
-            kubernetesImageBytes: json["kubernetesImageBytes"]?.intValue.map(Int64.init))
+            durations: StepDurations(json: json["durations"] ?? []))
         site = SiteWorkloads(json: json["site"] ?? [:])
         precedents = (json["precedents"]?.arrayValue ?? []).compactMap(\.intValue).map { .seconds($0) }
     }

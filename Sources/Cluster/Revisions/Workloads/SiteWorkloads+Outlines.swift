@@ -90,9 +90,29 @@ extension SiteWorkloads {
         }
         if pod.isMirror { outline.annotations = ["kubernetes.io/config.mirror": ""] }
         if pod.volumeClaims.contains(where: localClaims.contains) { outline.json["hasLocalVolume"] = true }
+        outline.json["startSeconds"] = startSeconds(of: pod).map { JSONValue($0) }
         outline.json["status", "phase"] = .string(pod.phase)
         outline.set(Condition(.ready, .init(pod.isReady), reason: "Reported"), now: Timestamp(seconds: 0))
         return outline.json
+    }
+
+    /// Returns how long a pod took to become ready, from its scheduling, or from its new sandbox after a reboot.
+    ///
+    /// The time has coarse steps, so that similar sites report the same. It is `nil` if it is so long that the pod has
+    /// probably lost its readiness in between.
+    private static func startSeconds(of pod: Pod) -> Int? {
+        func time(of type: JSONValue) -> Timestamp? {
+            let condition = pod.json["status", "conditions"]?.arrayValue?.first { $0["type"] == type }
+            return condition?["lastTransitionTime"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
+        }
+        let containers = pod.json["status", "containerStatuses"]?.arrayValue ?? []
+        let hasRestarted = containers.contains { $0["restartCount"]?.intValue ?? 0 > 0 }
+        guard pod.isReady, let ready = time(of: "Ready"),
+            let start = time(of: hasRestarted ? "PodReadyToStartContainers" : "PodScheduled"), start <= ready
+        else { return nil }
+        return [1, 2, 3, 4, 6, 8, 11, 15, 20, 27, 36, 48, 64, 85, 120, 160, 220, 300].first {
+            .seconds($0) >= ready - start
+        }
     }
 
     private static func outline(of budget: PodDisruptionBudget) -> JSONValue {
@@ -109,6 +129,9 @@ extension SiteWorkloads {
 extension Pod {
     /// Whether the pod of a ``SiteWorkloads`` has a volume that no other node can use.
     public var hasLocalVolume: Bool { json["hasLocalVolume"]?.boolValue ?? false }
+
+    /// How long the pod of a ``SiteWorkloads`` took to become ready, if that is known.
+    public var startTime: Duration? { json["startSeconds"]?.intValue.map { .seconds(min(max($0, 1), 300)) } }
 
     /// Whether the pod's controller is not one of Kubernetes', so that nobody knows how it reacts to a drain.
     var isFromOperator: Bool {

@@ -20,6 +20,7 @@ struct RehearsalView {
         let card = HTML.card("Rehearsal", subtitle: durations, actions: verdict(forecast).badge) {
             HTML.stack {
                 HTML.paragraph("Forecast: \(sentence).")
+                if let bytes = forecast?.downloadBytes { HTML.paragraph(ByteCount.sentence(downloading: bytes)) }
                 if let chart { HTML([chart.svg, chart.legend]) }
                 if !workloads.isEmpty { HTML.disclosure("Effect on each workload") { HTML.bullets(workloads) } }
             }
@@ -39,7 +40,8 @@ struct RehearsalView {
     private var durations: String {
         switch update.forecast?.durationSource {
         case .history: "Simulated with the time that each step has taken on these hosts."
-        case .mixed: "Simulated partly with the time that steps have taken on these hosts, partly with defaults."
+        case .mixed: "Simulated with the time that steps have taken on these hosts, as far as it is known."
+        case .similarClusters: "Simulated with the time that steps have taken in clusters with the same profiles."
         case .defaults: "Simulated with default durations: this cluster has no history yet."
         case nil: "The hub runs the update on a simulated copy of the cluster."
         }

@@ -52,7 +52,11 @@ struct HubControllers: Sendable {
         try await election.run(until: shutdown) { transitions in
             let forecasts = rehearser.map {
                 ForecastService(
-                    client: client, rehearser: $0, imageBytes: registry.size(ofImage:in:),
+                    client: client, rehearser: $0,
+                    images: { target, current in
+                        var catalog = ImageCatalog(registry: registry)
+                        return try await catalog.status(of: target, after: current)
+                    },
                     embedded: resolver.layers.embedded, checkContent: resolver.check(_:of:),
                     workloads: resolver.workloads(at:), time: time, logger: logger)
             }

@@ -23,12 +23,6 @@ extension Forecast {
         record.faultScenarios = trials.map(\.record)
         record.durationSource = precedents > 0 ? .history : durations.source
         record.steps = durations.records
-        record.kubernetesImageBytes = kubernetesImageBytes
-        if let imageBytes {
-            record.imageBytes = imageBytes
-            record.fetchingHosts = fetchingHosts
-            record.fetchedBytes = imageBytes * Int64(fetchingHosts)
-        }
         return record
     }
 }

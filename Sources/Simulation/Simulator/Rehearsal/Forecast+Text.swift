@@ -10,13 +10,6 @@ extension Forecast {
         if let apiDowntime, apiDowntime.atMost > .zero {
             lines.append("  during that time, the cluster's API is unavailable to clients for \(apiDowntime.text)")
         }
-        if let imageBytes {
-            let (each, all) = (ByteCount.text(imageBytes), ByteCount.text(imageBytes * Int64(fetchingHosts)))
-            lines.append("  \(fetchingHosts) hosts download \(each) each, \(all) in total")
-        }
-        if let kubernetesImageBytes {
-            lines.append("  each host downloads a Kubernetes image of \(ByteCount.text(kubernetesImageBytes))")
-        }
         for host in hosts {
             let startText =
                 host.start.map { "from \($0.typical.goNotation)" } ?? (completes ? "not disrupted" : "not reached")
@@ -51,11 +44,13 @@ extension Forecast {
 extension StepDurations {
     /// A line that says where the durations come from.
     fileprivate var text: String {
-        let known = Step.allCases.filter { self[$0].observations > 0 }.map { $0.rawValue.lowercased() }
-        guard !known.isEmpty else { return "Durations are Corbel's defaults: this cluster has no history yet." }
-        let all = "Durations are taken from this cluster's earlier updates"
-        return known.count == Step.allCases.count
-            ? all + "." : all + " (\(known.joined(separator: ", "))); the others are Corbel's defaults."
+        let sources = [("this cluster's earlier updates", ownSteps), ("similar clusters", borrowedSteps)]
+            .filter { !$1.isEmpty }
+            .map { "\($0) (\($1.map { $0.rawValue.lowercased() }.joined(separator: ", ")))" }
+        guard !sources.isEmpty else { return "Durations are Corbel's defaults: this cluster has no history yet." }
+        let isComplete = ownSteps.count + borrowedSteps.count == Step.allCases.count
+        return "Durations are taken from \(sources.joined(separator: " and from "))"
+            + (isComplete ? "." : "; the other steps have Corbel's defaults.")
     }
 }
 

@@ -62,20 +62,11 @@ public struct Forecast: Sendable, Hashable {
     public let precedents: Int
     /// Whether the workloads are those that the site has reported, and not only those of the layers.
     public let usesSiteWorkloads: Bool
-    /// The size of the image that hosts fetch, if known and if any do, and the number of these hosts.
-    public let imageBytes: Int64?
-    public let fetchingHosts: Int
-    /// The size of the Kubernetes image, if it changes and is known.
-    public let kubernetesImageBytes: Int64?
 
     /// - Parameter runs: The runs without a fault scenario; at least one.
     public init(of change: ProposedChange, runs: [RehearsedRun], trials: [Trial]) {
         let plan = change.plan
         durations = change.durations
-        fetchingHosts = plan.hosts.count { $0.impact == .repave }
-        imageBytes = fetchingHosts > 0 ? change.imageBytes : nil
-        let changesKubernetes = change.from.kubernetesDigest != change.to.kubernetesDigest
-        kubernetesImageBytes = changesKubernetes ? change.kubernetesImageBytes : nil
         cluster = plan.clusterName
         fromRevision = plan.fromRevision ?? ""
         toRevision = plan.toRevision

@@ -44,6 +44,7 @@ public struct Rehearsal: Sendable {
         let revisions = ([from] + change.origins + [change.to]).map(change.withoutStorageWaits)
         configuration.resolver = RehearsedRevisions(revisions: revisions)
         configuration.durations = change.durations.assuming(workers: subject.workers)
+        configuration.podStartTimes = PodStartTimes(of: change.site)
         configuration.updatePolicy = UpdatePolicy(json: cluster.updateLimits ?? [:])
         configuration.image = SlotContent(version: from.osVersion, digest: from.hostState.osDigest)
         configuration.pools = Self.pools(of: cluster, limitedTo: hosts)
@@ -144,17 +145,21 @@ public struct Rehearsal: Sendable {
         var world = world
         world.reseed(seed, keepsTrace: false)
         world.timeline = Timeline()
+        world.timeline?.isTimed = scenario == nil
         // Force a recount of pods, so that the timeline has the initial state.
         world.sites[0].countedAt = nil
-        let start = world.requestRevision(change.origins.count + 1) {
+        let approval = world.requestRevision(change.origins.count + 1) {
             if let scenario { $0.prepare(scenario, digest: change.to.hostState.osDigest) }
         }
         if scenario == .linkDown { world.sites[0].linkIsCutUntil = world.now + timeout * 2 }
         if scenario == .registryDown { world.registryIsDownUntil = world.now + .seconds(600) }
         let end = runToEnd(&world)
+        // The update's own times are those that a real update is compared with.
+        let start = world.updateAtSite?.startedAt ?? approval
+        world.timeline?.isTimed = false
         // Let the world settle after the end: a lost host is noticed, a cordon is lifted.
         world.run(for: .seconds(300))
-        var run = RehearsedRun(of: world, from: start, to: end)
+        var run = RehearsedRun(of: world, from: start, to: max(start, end))
         // The simulated update has a different name from the real one.
         if let name = world.updateAtSite?.name {
             run.ending = run.ending.mapText { $0.replacing(name, with: change.to.name) }
@@ -173,7 +178,7 @@ public struct Rehearsal: Sendable {
             if progress != last || world.hasActiveAgent { (last, since) = (progress, world.now) }
             return world.now - since >= idleTimeout
         }
-        return world.updateHasEnded ? world.now : since
+        return world.updateHasEnded ? world.updateAtSite?.completedAt ?? world.now : since
     }
 }
 

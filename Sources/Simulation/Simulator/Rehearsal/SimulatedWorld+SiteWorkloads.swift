@@ -27,7 +27,7 @@ extension SimulatedWorld {
         }
         for budget in site.budgets { add(budget) }
         // Long enough for all pods to start, in order if they have to.
-        run(for: .seconds(120))
+        run(for: .seconds(120) + (pods.compactMap(\.startTime).max() ?? .zero))
     }
 
     /// Stores an object, unless a layer has it.

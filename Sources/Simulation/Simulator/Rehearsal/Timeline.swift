@@ -24,9 +24,14 @@ struct Timeline: Sendable {
         var at: Timestamp
     }
 
+    /// Whether the run's times are wanted. Kubernetes and the agents then react as promptly as the real ones, which
+    /// watch. Other runs poll at longer intervals, which is cheaper.
+    var isTimed = false
     private(set) var entries: [Entry] = []
     /// The periods in which the API was unavailable. `until` is `nil` while one lasts.
     private(set) var apiOutages: [(since: Timestamp, until: Timestamp?)] = []
+    /// When the drain of each host ends, once it has begun.
+    var drainEnds: [Int: Timestamp] = [:]
     /// By workload, in chronological order.
     private(set) var counts: [ObjectKey: [Count]] = [:]
 
@@ -38,6 +43,10 @@ struct Timeline: Sendable {
         let isDown = apiOutages.last.map { $0.until == nil } ?? false
         if !isAPIAvailable, !isDown { apiOutages.append((moment, nil)) }
         if isAPIAvailable, isDown { apiOutages[apiOutages.count - 1].until = moment }
+    }
+
+    mutating func record(apiOutageAt moment: Timestamp, lasting duration: Duration) {
+        if apiOutages.last.map({ $0.until != nil }) ?? true { apiOutages.append((moment, moment + duration)) }
     }
 
     mutating func record(_ count: Count, in workload: ObjectKey) {

@@ -24,10 +24,22 @@ extension SimulatedWorld {
             observe(.upgrades(host: host, to: state.kubernetesVersion))
         }
         let duration = rng.duration(time(for: action.operation, on: host))
+        if case .runSteps(.upgradeKubernetes) = action.operation, timeline != nil,
+            sites[machines[host].site].etcd.voters == [host]
+        {
+            // The node and its pods keep running, so this outage is only counted.
+            let outage = min(duration, rng.duration(Self.controlPlaneRestart))
+            timeline?.record(apiOutageAt: now, lasting: outage)
+        }
         schedule(
             .actionEnds(host, agent: machines[host].agents, number: number),
             in: machines[host].time(forWorkOf: duration, from: now))
     }
+
+    /// How long a host's services are down after a restart of the kubelet, and after a step that changes Kubernetes.
+    private static let kubeletRestart = Duration.seconds(2), interruption = Duration.seconds(5)
+    /// How long an API server does not respond while an upgrade restarts first its etcd, and then itself.
+    private static let controlPlaneRestart = Duration.seconds(15)...Duration.seconds(40)
 
     /// The time from the call until the services have stopped.
     private static let shutdown = Duration.seconds(2)...Duration.seconds(5)
@@ -41,7 +53,7 @@ extension SimulatedWorld {
 
     /// Returns the time from the agent's start until the services of a member are up.
     mutating func settlingTime(of host: Int) -> Duration {
-        let probation = HostStateMachine.Configuration().trialPeriod
+        let probation = Defaults.trialPeriod
         let validate = configuration.durations[.validate, of: machines[host].name]
         let (least, most) = (validate.atLeast - probation, validate.atMost - probation)
         // Draw no random number for a fixed duration.
@@ -66,7 +78,9 @@ extension SimulatedWorld {
         case .runStages: .milliseconds(2)...(.milliseconds(50))
         case .reboot: Self.shutdown
         case .applyConfiguration, .applySite: .milliseconds(100)...(.seconds(2))
-        case .restartServices: .seconds(1)...(.seconds(3))
+        case .restartServices: time(of: .reconfigure, on: host, besides: Self.kubeletRestart)
+        case .runSteps(.upgradeKubernetes(_, _, fromNewSlot: false)) where configuration.isRehearsal:
+            time(of: .upgrade, on: host, besides: Self.interruption)
         case .runSteps: configuration.durations[.upgrade, of: machines[host].name].range
         case .confirmQuorum, .removeDatastoreMember, .moveDatastoreLeader: .milliseconds(100)...(.seconds(1))
         case .snapshotDatastore: .seconds(1)...(.seconds(5))
@@ -74,6 +88,12 @@ extension SimulatedWorld {
         case .resetHost, .resetHostForRestore: .seconds(5)...(.seconds(10))
         case .report, .scheduleTick, .cancel: .zero...(.zero)
         }
+    }
+
+    /// Returns the duration of a step without the time for which services are down after its action.
+    private func time(of step: StepDurations.Step, on host: Int, besides down: Duration) -> ClosedRange<Duration> {
+        let entry = configuration.durations[step, of: machines[host].name]
+        return max(.seconds(1), entry.atLeast - down)...max(.seconds(1), entry.atMost - down)
     }
 
     mutating func endAction(on host: Int, _ agent: Int, _ number: Int) {
@@ -195,7 +215,7 @@ extension SimulatedWorld {
                 // Applying the configuration also repairs a partial upgrade and starts the kubelet.
                 machines[host].disk.hasPartialUpgrade = false
             }
-        case .restartServices: stopServices(of: host, for: .seconds(2))
+        case .restartServices: stopServices(of: host, for: Self.kubeletRestart)
         case .removeDatastoreMember(let id, _):
             guard let member = member(of: id) else { return }
             handOverVote(of: member)
@@ -216,7 +236,7 @@ extension SimulatedWorld {
     /// Takes the services down for a moment while a step changes Kubernetes.
     mutating func interruptServices(of host: Int) {
         observe(.goesDown(host: host))
-        stopServices(of: host, for: .seconds(5))
+        stopServices(of: host, for: Self.interruption)
     }
 
     private mutating func stopServices(of host: Int, for duration: Duration) {

@@ -31,8 +31,9 @@ extension SimulatedWorld {
         for server in [APIServerID.site(machines[host].site), .hub] where canReach(server, to: host) {
             reachedServer = true
             guard let found = machine(of: host, in: server) else { continue }
+            let interval = timeline?.isTimed == true ? .milliseconds(500) : Self.pollInterval
             schedule(
-                .agentPolls(host, agent: agent), in: Self.pollInterval + rng.duration(.zero...(.milliseconds(500))))
+                .agentPolls(host, agent: agent), in: interval + rng.duration(.zero...(.milliseconds(500))))
             receive(HostMachine(json: found.json), from: server, on: host)
             return deliver(from: host, to: server)
         }

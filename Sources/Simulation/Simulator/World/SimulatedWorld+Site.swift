@@ -14,7 +14,8 @@ extension SimulatedWorld {
     // MARK: Kubernetes
 
     mutating func stepKubernetes(at site: Int) {
-        schedule(.kubernetes(site: site), in: Self.kubernetesInterval)
+        let prompt: Duration = sites[site].workloadsIdleAt == nil ? .milliseconds(400) : .seconds(1)
+        schedule(.kubernetes(site: site), in: timeline?.isTimed == true ? prompt : Self.kubernetesInterval)
         sites[site].etcd = settledEtcd(of: site)
         for host in sites[site].hosts where machines[host].downSince != nil && isAvailable(host) {
             machines[host].downSince = nil

@@ -80,6 +80,7 @@ extension SimulatedWorld {
         }
         let isReachable = kubeletIsReachable(host)
         if pod.isDeleting {
+            if isReachable, node.isUnschedulable, isDraining(host) { return true }
             if isReachable {
                 log("\(pod.name) has left \(name)")
                 sites[site].apiServer.forceDelete(pod.key, now: now)
@@ -97,8 +98,9 @@ extension SimulatedWorld {
         guard isReachable else { return false }
         let start = sites[site].starts[pod.uid]
         if start?.host != host || start?.boot != machines[host].boots {
+            let time = configuration.podStartTimes[pod.workloadKey] ?? Self.startTime
             let newStart = SimulatedSite.ContainerStart(
-                host: host, boot: machines[host].boots, at: now + rng.duration(Self.startTime))
+                host: host, boot: machines[host].boots, at: now + rng.duration(time))
             sites[site].starts[pod.uid] = newStart
             report(pod, isReady: false, waiting: "ContainerCreating", at: site)
             return true
@@ -115,6 +117,15 @@ extension SimulatedWorld {
         let isReady = start.map { now >= $0.at } ?? false
         if isReady { report(pod, isReady: true, waiting: nil, at: site) }
         return !isReady
+    }
+
+    /// Whether the evicted pods of a host are still stopping. In a rehearsal, that takes as long as a real drain.
+    private mutating func isDraining(_ host: Int) -> Bool {
+        guard timeline != nil else { return false }
+        let drain = configuration.durations[.drain, of: machines[host].name].range
+        let end = timeline?.drainEnds[host] ?? now + rng.duration(drain)
+        timeline?.drainEnds[host] = end
+        return now < end
     }
 
     /// Whether the containers of a pod start at all.
