@@ -17,6 +17,8 @@ public struct RegistryImporter: PackImporter {
     private let httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
     /// Indexes and charts are held in memory, so only a few are read at a time.
     private let transfers = FairSemaphore(width: 6, clientWidth: 2, capacity: .max)
+    /// Images take minutes, which must not delay packs.
+    private let imageTransfers = FairSemaphore(width: 4, clientWidth: 1, capacity: .max)
 
     public init(store: any ContentStore, workers: Workers, policy: DestinationPolicy, time: any TimeSource) {
         self.init(store: store, workers: workers, time: time) {
@@ -58,8 +60,8 @@ public struct RegistryImporter: PackImporter {
             url: RegistryClient.url(ofRegistry: image.registry),
             http: try httpClient(ClientIdentity(caBundle: Array(caBundle.utf8))), credentials: credentials)
         let tenant = TenantName(ofProject: project).rawValue
-        _ = await transfers.enter(tenant)
-        defer { transfers.leave(tenant) }
+        _ = await imageTransfers.enter(tenant)
+        defer { imageTransfers.leave(tenant) }
         try await withDeadline(Self.imageTimeout, reading: image.registry) {
             guard let mirror = image.mirror(in: project),
                 let manifest = try await client.manifest(image.manifest, in: image.repository)

@@ -8,6 +8,7 @@ import Effects
 import Forecasts
 import Helm
 import HostRegistration
+import HubRegistry
 import OCI
 import Packs
 import Planning
@@ -61,7 +62,9 @@ struct HubResolver: PlanningService {
         checker = ContentChecker(
             client: client, layers: layers, registry: registry, dryRuns: dryRuns,
             software: SoftwareChecker(client: client, registry: registry))
-        fulfiller = RequestFulfiller(registry: registry, importer: importer, helm: helm, workers: workers, time: time)
+        fulfiller = RequestFulfiller(registry: registry, importer: importer, helm: helm, workers: workers, time: time) {
+            try await client.find(Namespace.self, name: $0)?.annotation(ContentPolicy.keysAnnotation) != nil
+        }
     }
 
     // MARK: Plans

@@ -225,6 +225,11 @@ struct PlanningHandler: RequestHandler {
 
     private func authorizeImports(of request: PlanRequest, by user: UserInfo) async throws {
         let namespace = request.cluster.namespace
+        let sources = [request.cluster.spec] + request.list(ClusterProfile.self).map(\.spec)
+        let values = sources.map(\.encodedText) + request.list(Pack.self).map { $0.values }
+        if values.contains(where: { $0.utf8.contains(ProviderCredentials.key.utf8) }) {
+            try await require("create", ClusterProfile.definition, of: user, in: namespace)
+        }
         for registry in request.input.missingPacks.isEmpty ? [] : request.list(PackRegistry.self) {
             try await require("create", ClusterProfile.definition, of: user, in: namespace)
             guard try await resolver.client.find(registry.key)?.spec != registry.spec else { continue }

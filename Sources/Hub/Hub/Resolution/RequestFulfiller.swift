@@ -30,6 +30,8 @@ struct RequestFulfiller: Sendable {
 
     private let registry: any ContentSource
     private let importer: any PackImporter
+    /// Whether a project accepts only the content of signed bundles.
+    private let requiresBundles: @Sendable (_ project: String) async throws -> Bool
     private let helm: Helm
     private let workers: Workers
     private let time: any TimeSource
@@ -39,9 +41,13 @@ struct RequestFulfiller: Sendable {
     /// One tenant's slow charts leave a run for the others.
     private let helmRuns = FairSemaphore(width: 3, clientWidth: 2, capacity: .max)
 
-    init(registry: any ContentSource, importer: any PackImporter, helm: Helm, workers: Workers, time: any TimeSource) {
+    init(
+        registry: any ContentSource, importer: any PackImporter, helm: Helm, workers: Workers, time: any TimeSource,
+        requiresBundles: @escaping @Sendable (_ project: String) async throws -> Bool
+    ) {
         self.registry = registry
         self.importer = importer
+        self.requiresBundles = requiresBundles
         self.helm = helm
         self.workers = workers
         self.time = time
@@ -138,6 +144,10 @@ struct RequestFulfiller: Sendable {
         guard let image = ImageReference(reference),
             try await registry.imageFile(image, of: .systemImage, in: project) == nil
         else { return nil }
+        guard try await !requiresBundles(project) else {
+            return .failure(
+                "the project \(project) accepts only signed bundles, so the hub does not import \(reference)")
+        }
         let login = source.user.isEmpty ? nil : RegistryCredentials(username: source.user, password: source.password)
         do {
             // The clusters of a fleet share one transfer.

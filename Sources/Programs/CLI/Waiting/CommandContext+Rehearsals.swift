@@ -30,11 +30,11 @@ extension CommandContext {
         planned update: ClusterUpdate, _ approval: Approval, _ client: KubeClient, timeout: Duration?
     ) async throws {
         let update = try await rehearsed(update, before: approval, client, timeout: timeout)
-        if let forecast = ForecastRecord(of: update), let sentence = ForecastText(update: update).sentence {
+        if let forecast = update.forecast, let sentence = ForecastText(update: update).sentence {
             progress.event("forecast: \(sentence)")
             guard forecast.ending == .completes || approval.skipsRehearsal else {
                 throw UserFacingError(
-                    "\(update.name) was not approved, because it does not complete in its rehearsal",
+                    "\(update.name) was not approved, because it has not completed a rehearsal",
                     hint: "to approve it nevertheless, run `corbel approve \(update.name) -n \(update.namespace)`")
             }
         }
