@@ -56,7 +56,9 @@ class Project:
         return self.corbel("plan", "-f", "-", objects=objects, code=HAS_CHANGES)["clusters"][0]
 
     def update(self, objects: list[dict]):
-        """Applies a change, and waits for the revision that its plan names."""
+        """Applies a change to the cluster, as one that runs, and waits for the revision that its plan names."""
+        status = {"currentRevision": self.corbel("get", "edgecluster", "site")["status"]["latestRevision"]}
+        self._request("/apis/corbel.dev/v1alpha1/namespaces/default/edgeclusters/site/status", {"status": status})
         plan = self.plan(objects)
         self.apply(objects)
         deadline = time.monotonic() + COMMAND_SECONDS
@@ -80,15 +82,18 @@ class Project:
         return [item for layer in layers for item in self._objects(layer, cluster)]
 
     def _objects(self, layer: dict, cluster: str) -> list[dict]:
-        request = urllib.request.Request(
-            f"{self._hub.url}/v2/default/content/blobs/{layer['content']['digest']}",
-            headers={"Authorization": f"Bearer {self._hub.token()}"})
-        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=self._hub.ca)) as response:
-            text = json.dumps(json.load(response)["manifests"])
+        text = json.dumps(self._request(f"/v2/default/content/blobs/{layer['content']['digest']}")["manifests"])
         if layer.get("secretKeys"):
             data = self.corbel("get", "secret", f"{cluster}.layer.{layer['layer']}")["data"]
             text = PLACEHOLDER.sub(lambda found: json.dumps(base64.b64decode(data[found[1]]).decode())[1:-1], text)
         return json.loads(text)
+
+    def _request(self, path: str, patch: dict | None = None) -> dict:
+        request = urllib.request.Request(
+            self._hub.url + path, patch and json.dumps(patch).encode(), method="PATCH" if patch else "GET",
+            headers={"Authorization": f"Bearer {self._hub.token()}", "Content-Type": "application/merge-patch+json"})
+        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=self._hub.ca)) as response:
+            return json.load(response)
 
 
 @contextmanager

@@ -83,6 +83,20 @@ struct PlanTests {
         }
     }
 
+    @Test("A cluster may still get an older Kubernetes while it has installed nothing")
+    func startsPendingClusterAnew() async throws {
+        try await withCluster { hub, cluster in
+            var new = cluster
+            new.currentRevision = nil
+            for (phase, code) in [(EdgeCluster.Phase.pending, 2), (.provisioning, 1)] {
+                new.phase = phase
+                new = try await hub.client.updateStatus(new, by: "test")
+                let run = try await hub.corbel("plan", "-f", "-", input: Samples.profile(kubernetes: "1.31.1"))
+                #expect(run.code == code, "\(run)")
+            }
+        }
+    }
+
     @Test("A plan predicts the conflicts that its apply would meet")
     func predictsFieldConflicts() async throws {
         try await withCluster { hub, cluster in

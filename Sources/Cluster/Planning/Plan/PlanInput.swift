@@ -79,7 +79,7 @@ struct PlanInput: Sendable {
     /// What the hub needs to resolve the cluster.
     var request: PlanRequest {
         let input = ResolutionInput(
-            of: cluster, profiles: profiles, packs: packs, running: current,
+            of: cluster, profiles: profiles, packs: packs, running: running,
             newestKubernetes: origins.newestKubernetes(on: hosts)
         ) { projectSecrets[$0] }
         var objects = input.objects + settingsObjects
@@ -107,7 +107,7 @@ struct PlanInput: Sendable {
             switch try await planning.resolve(request) {
             case .resolved(let resolved):
                 let reverted = resolved.reverted(
-                    in: cluster, among: ownRevisions, running: current,
+                    in: cluster, among: ownRevisions, running: running,
                     newestKubernetes: origins.newestKubernetes(on: hosts))
                 if case .resolved(let content) = reverted { return content }
                 problems = reverted.problems.map(\.description)
@@ -136,6 +136,11 @@ struct PlanInput: Sendable {
     var current: ClusterRevision? {
         let name = before?.currentRevision ?? before?.latestRevision
         return ownRevisions.first { $0.name == name }
+    }
+
+    /// The revision that a resolution continues. A pending cluster has installed nothing, so it starts anew.
+    private var running: ClusterRevision? {
+        before?.phase == .pending && before?.currentRevision == nil ? nil : current
     }
 
     var ownUpdates: [ClusterUpdate] { updates.filter { $0.clusterName == cluster.name } }
