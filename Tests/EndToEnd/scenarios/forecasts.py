@@ -18,7 +18,8 @@ SYSTEMS = [NEXT_SYSTEM, LATER_SYSTEM]
 NEW_KUBERNETES = "1.34.3"
 KUBERNETES_IMAGES = [NEW_KUBERNETES]
 
-TOLERANCE = 0.2
+# A forecast counts as accurate within this share of its duration, or within these seconds.
+TOLERANCE, SLACK = 0.2, 10
 # The API is sampled once a second, with a timeout. A shorter gap than this many seconds does not count as an outage.
 API_OUTAGE = 10
 ENDINGS = {"Completes": "Completed", "HaltsSafely": "Halted"}
@@ -34,8 +35,8 @@ class Result:
     endings: tuple[str, str]
     outages: tuple[set[str], set[str]]
 
-    def is_within(self, slack: int = 0) -> bool:
-        return abs(self.actual - self.forecast) <= TOLERANCE * self.forecast + slack
+    def is_within(self) -> bool:
+        return abs(self.actual - self.forecast) <= max(TOLERANCE * self.forecast, SLACK)
 
     def __str__(self) -> str:
         predicted, observed = (", ".join(sorted(outages)) or "none" for outages in self.outages)
@@ -141,9 +142,8 @@ def predicted_outages(forecast: dict) -> set[str]:
 def report(test: Scenario, results: list[Result]):
     """Durations and outages are measurements, which a busy machine changes. Only a wrong ending fails the scenario."""
     test.say("forecast | actual\n" + "\n".join(f"           {result}" for result in results))
-    test.say(
-        f"{sum(result.is_within() for result in results)} of {len(results)} ended within ±{TOLERANCE:.0%} of the "
-        f"forecast; {sum(result.is_within(slack=1) for result in results)} with a second for rounding")
+    within = sum(result.is_within() for result in results)
+    test.say(f"{within} of {len(results)} ended within ±{TOLERANCE:.0%} or {SLACK} s of the forecast")
     exact = sum(result.outages[0] == result.outages[1] for result in results)
     test.say(f"{exact} of {len(results)} had every predicted outage, and no other")
     wrong = [result.what for result in results if result.endings[0] != result.endings[1]]
