@@ -31,19 +31,22 @@ def root(recipe: str) -> Path:
 
 def bootstrap_command(recipe: str) -> list[str]:
     """Returns the command that installs a recipe, without its last argument, which is the directory."""
+    included = ",".join(packages(recipe))
+    return ["mmdebstrap", "--variant=minbase", "--components=main,non-free-firmware", f"--include={included}",
+            *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
+            "--aptopt=Apt::Install-Recommends false", _recipes()[recipe][0]]
+
+
+def packages(recipe: str) -> list[str]:
     recipes = _recipes()
     if recipe not in recipes:
         raise LabError(f"there is no Debian recipe {recipe!r}. Choose from: {', '.join(sorted(recipes))}")
-    suite, groups = recipes[recipe]
     listed = (RECIPES / "debian-packages").read_text().replace("ARCH", ARCHITECTURE)
-    packages = re.findall(rf"^([^#\s]+) +(?:{groups})$", listed, re.MULTILINE)
-    return ["mmdebstrap", "--variant=minbase", "--components=main,non-free-firmware", "--include=" + ",".join(packages),
-            *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
-            "--aptopt=Apt::Install-Recommends false", suite]
+    return re.findall(rf"^([^#\s]+) +(?:{recipes[recipe][1]})$", listed, re.MULTILINE)
 
 
 def _recipes() -> dict[str, tuple[str, str]]:
-    pattern = re.compile(r'^FROM \S+/debian:(\w+)-slim\nARG PACKAGE_GROUPS="(.*)"$', re.MULTILINE)
+    pattern = re.compile(r'^ARG BASE=\S+/debian:(\w+)-slim\nFROM \$BASE\nARG PACKAGE_GROUPS="(.*)"$', re.MULTILINE)
     found = {file.stem: pattern.search(file.read_text()) for file in RECIPES.glob("*.Containerfile")}
     return TEST_RECIPES | {name: match.groups() for name, match in found.items() if match}
 

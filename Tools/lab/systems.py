@@ -73,15 +73,19 @@ def kubernetes(version: str | None = None, runtime: bool = True) -> Kubernetes:
     return _kubernetes(version or distribution.version(), runtime)
 
 
+def lab_files() -> dict[str, str]:
+    """Returns the files that a host needs in order to run as a container, by their paths."""
+    own = {str(file.relative_to(LAB_FILES)): file.read_text() for file in LAB_FILES.rglob("*") if file.is_file()}
+    return own | {"etc/containerd/config.toml": _containerd_configuration()}
+
+
 def write_plain_root(tree: Path, files: dict[str, str]):
     """Writes a Debian with containerd and these files, and with Corbel's programs in /root, as after a download."""
     run("cp", "--archive", roots.root("lab"), tree)
-    own = {file.relative_to(LAB_FILES): file.read_text() for file in LAB_FILES.rglob("*") if file.is_file()}
-    own |= {"etc/containerd/config.toml": _containerd_configuration(), "etc/hosts": "127.0.0.1 localhost\n",
-            "etc/machine-id": ""}
+    own = lab_files() | {"etc/hosts": "127.0.0.1 localhost\n", "etc/machine-id": ""}
     for path, text in (own | files).items():
         _replace(tree / path, text)
-    for name, program in [("corbel", CORBEL), ("corbel-agent", _agent())]:
+    for name, program in [("corbel", CORBEL), ("corbel-agent", agent())]:
         run("strip", "-o", tree / "root" / name, program)
         for library in re.findall(r"=> /(\S+)", run("ldd", program)):
             if not os.path.lexists(tree / library):
@@ -103,19 +107,17 @@ def signing_key(name: str = "lab") -> Path:
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
 def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool) -> System:
-    agent, root = _agent(), roots.root(recipe)
+    root = roots.root(recipe)
     boot = ["--for-containers"] if recipe == "lab" else ["--kernel-arguments", EMULATOR_ARGUMENTS]
     hub_programs = [CORBEL, programs.helm() / "helm", programs.etcd() / "etcd"] if hub else []
 
     def prepare(scratch: Path) -> list:
-        run("strip", "-o", scratch / "corbel-agent", agent)
+        run("strip", "-o", scratch / "corbel-agent", agent())
         tree = scratch / "tree"
         # The files are those of the cached root, so they are replaced and never written to.
         run("cp", "--archive", "--link", root, tree)
-        for file in LAB_FILES.rglob("*"):
-            if file.is_file():
-                _replace(tree / file.relative_to(LAB_FILES), file.read_text())
-        _replace(tree / "etc/containerd/config.toml", _containerd_configuration())
+        for path, text in lab_files().items():
+            _replace(tree / path, text)
         if broken and hub:
             _replace(tree / "usr/lib/systemd/system/corbel-hub.service.d/20-broken.conf", BROKEN_HUB)
         elif broken:
@@ -128,7 +130,7 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool) 
         options = [*boot, "--hub", scratch] if hub else boot
         return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *options]
 
-    inputs = [LAB_FILES, agent, root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
+    inputs = [LAB_FILES, agent(), root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
     inputs += [ISOLATED_AGENT] if isolated else []
     return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
@@ -174,11 +176,11 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> 
     return version, entry / "image.img", (entry / "digest").read_text(), entry / "pack.json"
 
 
-def _agent() -> Path:
-    agent = Path(os.environ.get("CORBEL_AGENT") or PROJECT / ".build/debug/corbel-agent")
-    if not agent.is_file():
-        raise LabError(f"there is no agent at {agent}: run `swift build`, or set CORBEL_AGENT to another one")
-    return agent
+def agent() -> Path:
+    program = Path(os.environ.get("CORBEL_AGENT") or PROJECT / ".build/debug/corbel-agent")
+    if not program.is_file():
+        raise LabError(f"there is no agent at {program}: run `swift build`, or set CORBEL_AGENT to another one")
+    return program
 
 
 def _containerd_configuration() -> str:

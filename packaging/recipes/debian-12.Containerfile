@@ -1,9 +1,12 @@
 # Debian 12 for the hosts of a cluster. See docs/how-to/build-a-system.md.
-FROM docker.io/library/debian:bookworm-slim
+ARG BASE=docker.io/library/debian:bookworm-slim
+FROM $BASE
 ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine|kernel|headers"
+ARG DEBIAN_MIRROR=http://deb.debian.org
 COPY debian-packages /usr/share/corbel/
 # Some network cards need firmware, which is in a separate component.
-RUN sed -i 's/^Components: main$/& non-free-firmware/' /etc/apt/sources.list.d/debian.sources \
+RUN sed -i -e 's/^Components: main$/& non-free-firmware/' -e "s|http://deb.debian.org|$DEBIAN_MIRROR|" \
+        /etc/apt/sources.list.d/debian.sources \
     && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1 \

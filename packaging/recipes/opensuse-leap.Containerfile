@@ -1,7 +1,8 @@
 # openSUSE Leap for the hosts of a cluster. See docs/how-to/build-a-system.md.
-FROM registry.opensuse.org/opensuse/leap:15.6
+FROM registry.opensuse.org/opensuse/leap:16.0
 RUN zypper --non-interactive install --no-recommends \
-        systemd systemd-network udev dbus-1 kmod util-linux e2fsprogs dosfstools shadow iproute2 findutils grep sed \
+        systemd systemd-networkd systemd-resolved udev dbus-broker kmod util-linux e2fsprogs dosfstools shadow \
+        iproute2 findutils grep sed \
         util-linux-systemd ca-certificates ca-certificates-mozilla chrony curl logrotate pam \
         containerd containerd-ctr runc cni-plugins iptables nftables conntrack-tools ethtool socat bind-utils \
         open-iscsi nvme-cli cryptsetup device-mapper lvm2 mdadm multipath-tools nfs-client nfs-kernel-server parted \

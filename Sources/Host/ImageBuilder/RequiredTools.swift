@@ -12,7 +12,7 @@ public struct RequiredTools: Sendable {
         "mmd": "mtools", "mount": "mount", "qemu-img": "qemu-utils", "skopeo": "skopeo", "tar": "tar",
         "umoci": "umoci", "unshare": "util-linux", "xorriso": "xorriso",
         "gpg": "gpg", "gpg-agent": "gpg-agent", "sbsign": "sbsigntool", "unsquashfs": "squashfs-tools",
-        "veritysetup": "cryptsetup-bin",
+        "buildah": "buildah", "veritysetup": "cryptsetup-bin",
     ]
 
     let commands: any CommandRunner

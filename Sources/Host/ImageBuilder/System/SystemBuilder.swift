@@ -11,6 +11,8 @@ public struct SystemBuilder: Sendable {
     private let kernelArguments: String
     private let environment: [String: String]
     private let secureBoot: SecureBootKeys?
+    /// Builds a source that is a Containerfile or a recipe.
+    public var containerfiles: ContainerfileBuilder?
 
     /// - Parameters:
     ///   - agent: The absolute path of the program `corbel-agent`.
@@ -37,7 +39,12 @@ public struct SystemBuilder: Sendable {
     ///   - path: `name` as an absolute path.
     /// - Throws: `invalid`, with the whole list, if the source lacks something that a host needs.
     public func build(from name: String, at path: String) async throws -> BuiltImage {
-        let source = try await SystemSource(name, path: path, files: writer.files, tools: writer.tools)
+        let source: SystemSource =
+            if let file = try await containerfiles?.file(named: name, at: path) {
+                .containerfile(file)
+            } else {
+                try await SystemSource(name, path: path, files: writer.files, tools: writer.tools)
+            }
         try await writer.tools.check(["mksquashfs", "mount", "unshare"] + source.programs)
         if let hub { try await checkHub(in: hub) }
         if let secureBoot {
@@ -50,8 +57,8 @@ public struct SystemBuilder: Sendable {
             throw EffectError(.invalid, "\(writer.path) is inside of \(directory): name another file with --out")
         }
         return try await writer.withTree { tree, scratch in
-            writer.progress("unpacking \(name)")
-            try await source.unpack(to: tree, scratch: scratch, environment: environment)
+            writer.progress("\(source.programs.contains("buildah") ? "building" : "unpacking") \(name)")
+            try await source.unpack(to: tree, scratch: scratch, environment: environment, builder: containerfiles)
             let contents = try await SystemContents(of: tree, needsKernel: !writer.isForContainers)
             if !contents.hasContainerd {
                 writer.progress("warning: the image has no containerd, so its hosts cannot join a cluster")

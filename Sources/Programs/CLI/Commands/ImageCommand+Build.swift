@@ -11,11 +11,15 @@ extension ImageCommand {
     /// `corbel image build`.
     struct Build: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a system image of a container image or a root tree, push it, and create its pack.",
+            abstract:
+                "Make an OS image of a Containerfile, a container image or a root tree, and push it with its pack.",
             discussion: """
-                The source needs systemd and a kernel; see the recipes in packaging/recipes. The command adds the \
-                agent, and makes a new initrd. It needs root, and runs programs of the source.
-
+                The source needs systemd and a kernel. Corbel's recipes debian-12, debian-13, ubuntu-24.04, \
+                opensuse-leap and kairos have them. Your own Containerfile can start from a recipe, with a line such \
+                as `FROM localhost/corbel/debian-12`. The command adds the agent, and makes a new initrd. It needs \
+                root, and runs programs of the source.
+                  corbel image build --from debian-12 --name debian --version 1.0.1
+                  corbel image build --from shop/Containerfile --name shop --version 1.0.0
                   corbel image build --from example.com/os:1 --name debian --version 1.0.0
                   corbel image build --from os.tar --name debian --version 1.0.0 --no-push
                 """)
@@ -24,14 +28,22 @@ extension ImageCommand {
 
         @Option(
             help: ArgumentHelp(
-                "A root tree, an OCI layout, an image's archive, or an image in a registry.", valueName: "source"),
+                "A recipe, a Containerfile, an image in a registry, an OCI layout, an image's archive or a root tree.",
+                valueName: "source"),
             completion: .file())
         var from: String
 
-        @Option(help: "The name of the system and of its pack.")
+        @Option(
+            name: .customLong("build-arg"),
+            help: ArgumentHelp(
+                "An argument of the Containerfile, such as BASE or DEBIAN_MIRROR of a recipe. May be repeated.",
+                valueName: "name=value"), transform: KeyValueArgument.init)
+        var buildArguments: [KeyValueArgument] = []
+
+        @Option(help: "The name of the OS image and of its pack.")
         var name: String
 
-        @Option(help: "The version of the system and of its pack, such as 1.0.0.")
+        @Option(help: "The version of the OS image and of its pack, such as 1.0.0.")
         var version: String
 
         @Option(
@@ -80,10 +92,14 @@ extension ImageCommand {
             }
             let header = ImageHeader(kind: .system, name: name, version: version)
             return try await context.buildImage(header, as: build, for: options) { writer in
-                let builder = SystemBuilder(
+                var builder = SystemBuilder(
                     writer: writer, agent: agent, hub: hub.map { context.absolute($0) },
                     kernelArguments: kernelArguments ?? "",
                     environment: context.environment, secureBootKeys: secureBootKeys.map { context.absolute($0) })
+                builder.containerfiles = ContainerfileBuilder(
+                    recipes: (try? await context.packagingDirectory()).map { $0 + "/recipes" },
+                    arguments: buildArguments.map { "\($0.key)=\($0.value)" }, environment: context.environment,
+                    files: context.files, commands: SubprocessRunner.interactive)
                 return try await builder.build(from: from, at: context.absolute(from))
             }
         }

@@ -22,8 +22,7 @@ extension CommandContext {
     ) async throws -> Int32 {
         // Everything that can be refused is refused before the minutes that a build takes.
         let name = try Self.packName(of: header)
-        var signer: Signer?
-        if let file = build.key { signer = try await key(file, kind: "private") { try Signer(pem: $0) } }
+        let signer = try await signer(build.key)
         if !build.noPush { try await connected(options) { try await checkIsNew(header, at: $0) } }
 
         let file = build.out ?? "\(name).img"

@@ -3,7 +3,9 @@ import ArgumentParser
 /// The options of the commands that build an image file.
 struct ImageBuildOptions: ParsableArguments, Sendable {
     @Option(
-        help: ArgumentHelp("The Ed25519 private key that signs the image, as PEM.", valueName: "file"),
+        help: ArgumentHelp(
+            "The Ed25519 private key that signs the image, as PEM. (default: that of `corbel init`)",
+            valueName: "file"),
         completion: .file())
     var key: String?
 

@@ -1,0 +1,37 @@
+import CorbelAPI
+import Effects
+import EffectsLinux
+import PKI
+import Reports
+
+extension CommandContext {
+    /// Returns the directory `packaging` of this program's release, which has the recipes and the starter content.
+    func packagingDirectory() async throws -> String {
+        let program = try CurrentExecutable.path()
+        // A release has it beside the directory of the programs, and the source tree beside `.build`.
+        let sources = program.firstRange(of: "/.build/").map { String(program[..<$0.lowerBound]) }
+        let root = sources ?? program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined()
+        let directory = environment["CORBEL_PACKAGING"] ?? "\(root)/packaging"
+        guard try await files.exists("\(directory)/recipes") else {
+            throw UserFacingError(
+                "\(directory) does not have Corbel's recipes",
+                hint: "set CORBEL_PACKAGING to the directory `packaging` of a release")
+        }
+        return directory
+    }
+
+    /// Where `corbel init` keeps the key that signs the user's images and bundles. The hub gets only the public key, so
+    /// that whoever breaks into the hub cannot make images that hosts accept.
+    var signingKeyPath: String? {
+        (environment["XDG_CONFIG_HOME"] ?? environment["HOME"].map { "\($0)/.config" }).map {
+            "\($0)/corbel/signing.key"
+        }
+    }
+
+    /// Reads the private key in a file, or else that of `corbel init`; `nil` if there is neither.
+    func signer(_ file: String?) async throws -> Signer? {
+        guard let path = file ?? signingKeyPath else { return nil }
+        if file == nil, try await !files.exists(path) { return nil }
+        return try await key(path, kind: "private") { try Signer(pem: $0) }
+    }
+}
