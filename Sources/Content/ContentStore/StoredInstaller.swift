@@ -15,6 +15,19 @@ public struct StoredInstaller: Sendable, Hashable {
 }
 
 extension ContentSource {
+    /// Returns the installers of a project, the highest version first.
+    public func installers(of project: String, limit: Int = 100) async throws -> [StoredInstaller] {
+        func version(_ name: String) -> [Int] { name.split { !$0.isNumber }.compactMap { Int($0) } }
+        let names = try await tags(in: .installers(of: project)).sorted {
+            version($0) == version($1) ? $0 > $1 : version($1).lexicographicallyPrecedes(version($0))
+        }
+        var found: [StoredInstaller] = []
+        for name in names.prefix(limit) {
+            if let installer = try await installer(name, of: project) { found.append(installer) }
+        }
+        return found
+    }
+
     /// Returns an installer of a project; `nil` if there is none of that name.
     public func installer(_ name: String, of project: String) async throws -> StoredInstaller? {
         guard ManifestReference(name) == .tag(name),

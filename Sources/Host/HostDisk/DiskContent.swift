@@ -6,6 +6,8 @@ public import Effects
 public struct DiskContent: Sendable {
     /// The names of the files in an installer's directory that are not in ``mediumFiles``.
     public static let systemFile = "system.img", bundleFile = "bundle.tar", clusterFile = "cluster.json"
+    /// The file in an installer's directory into which a download puts `{userData, trustedKeys}` of a site.
+    public static let siteFile = "site.json"
     /// The file on the data partition with ``userData``, over which a site's user data is merged.
     public static let installerUserDataFile = "installer-user-data.json"
     /// The file on the data partition with the user data that is in effect.
@@ -18,8 +20,8 @@ public struct DiskContent: Sendable {
     public let system: SlotImage
     public let bootArea: BootArea
     /// The public keys that may sign images, in PEM format, by their IDs.
-    public let trustedKeys: [String: String]
-    public let userData: JSONValue
+    public var trustedKeys: [String: String]
+    public var userData: JSONValue
     /// Whether the boot loader is signed, and starts only signed systems.
     public let hasSecureBoot: Bool
 
@@ -58,7 +60,8 @@ public struct DiskContent: Sendable {
             "bootArea": .string(SHA256Digest.prefixed(of: bootArea.bytes)), "trustedKeys": JSONValue(trustedKeys),
             "userData": userData, "secureBoot": .bool(hasSecureBoot),
         ]
-        return [Self.manifestFile: manifest.encoded, Self.bootAreaFile: bootArea.bytes]
+        let room = Array("{}".utf8) + [UInt8](repeating: UInt8(ascii: " "), count: (256 << 10) - 2)
+        return [Self.manifestFile: manifest.encoded, Self.siteFile: room, Self.bootAreaFile: bootArea.bytes]
     }
 
     /// Returns the first files of the data partition, by their paths in it.

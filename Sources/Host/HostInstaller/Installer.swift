@@ -7,6 +7,7 @@ import HostStorage
 import LocalHubs
 public import Logging
 import OCI
+import PKI
 
 /// Installs Corbel on the machine that it runs on: `corbel-agent install`.
 ///
@@ -88,7 +89,7 @@ public struct Installer: Sendable {
 
     /// Returns `nil` if the machine is installed already.
     private func plan() async throws -> Plan? {
-        let content = try await DiskContent(medium: medium, files: files)
+        let content = try await content()
         let volume = try await CIDataVolume.find(files: files, commands: commands)
         let userData = try volume?.merged(over: content.userData) ?? content.userData
         if let volume { say("Using the site's settings from \(volume.device).") }
@@ -104,6 +105,20 @@ public struct Installer: Sendable {
                 encryptsData: host.install.encryptsData)
             return Plan(content: content, userData: userData, host: host, disk: disk, layout: layout)
         }
+    }
+
+    /// Returns what the installer carries, with the settings that its download has added.
+    private func content() async throws -> DiskContent {
+        var content = try await DiskContent(medium: medium, files: files)
+        guard
+            let site = try? JSONValue(
+                parsing: try await files.read("\(medium)/\(DiskContent.siteFile)", limit: 1 << 20))
+        else { throw EffectError(.corrupt, "the installer's files are damaged") }
+        content.userData = HostUserData.merging(site["userData"] ?? [:], over: content.userData)
+        for text in site["trustedKeys"]?.stringList ?? [] {
+            content.trustedKeys[try SignatureVerifier(pem: PEM(text: text)).keyID] = text
+        }
+        return content
     }
 
     private func disks(without volume: String?) async throws -> [MachineDisk] {

@@ -162,7 +162,7 @@ struct HostTests {
             files: LinuxFiles(), devices: LinuxDevices(), commands: SubprocessRunner(), random: SystemRandom()
         ) { _ in }
         let media = HostMedia(
-            hubURL: { "https://hub:7443" }, names: { ["hub"] }, ca: Self.ca,
+            hubURL: { "https://hub:7443" }, names: { ["hub"] }, ca: Self.ca, commands: SubprocessRunner(),
             userDataISO: {
                 try await builder.userDataISO($0, scratch: scratch)
             })
@@ -180,10 +180,11 @@ struct HostTests {
 
             let fields = [
                 "url": "https://hub:7443", "token": token, "address": "192.0.2.11/24", "interface": "eno1",
-                "yaml": "install: {poweroff: true}",
+                "yaml": "install: {poweroff: true}", "user": "ada", "password": "correct horse battery",
             ]
             let iso = await console.post("/registration/user-data/default", fields)
-            let parts = ["CD001", "cidata", token, "MIIAAQA=", "192.0.2.11/24", "poweroff"]
+            let parts = ["CD001", "cidata", token, "MIIAAQA=", "192.0.2.11/24", "poweroff", "corbel-admin", "$6$"]
+            #expect(!iso.bytes.contains(Array("correct horse".utf8)))
             #expect(parts.filter { !iso.bytes.contains(Array($0.utf8)) }.isEmpty, "\(iso.status)")
             #expect(try await LinuxFiles().list(directory).isEmpty)
         }
@@ -210,7 +211,7 @@ struct HostTests {
                 directory: directory, files: LinuxFiles(), time: SystemClock(), random: SystemRandom())
             let handler = RegistryHandler(registry: registry, projects: { ["default"] }, authorize: { _, _ in })
             let console = try await TestConsole(handlers: { _ in [RegistryHandler.pathPrefix: handler] })
-            #expect(await console.get("/registration").text.contains("--push -n default"))
+            #expect(await console.get("/registration").text.contains("corbel init -n default"))
 
             let repository = Repository.installers(of: "default")
             let file = try await registry.writeBlob([1, 2, 3], as: .installer, in: repository)

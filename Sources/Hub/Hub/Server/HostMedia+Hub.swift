@@ -22,7 +22,8 @@ extension HostMedia {
         let hubURL: @Sendable () async throws -> String = {
             try await identity.externalURL(port: port)
         }
-        self.init(hubURL: hubURL, names: names, ca: identity.ca.certificate.text) { document in
+        self.init(hubURL: hubURL, names: names, ca: identity.ca.certificate.text, commands: SubprocessRunner()) {
+            document in
             await processes.enter()
             defer { processes.leave() }
             return try await builder.userDataISO(document, scratch: directory)

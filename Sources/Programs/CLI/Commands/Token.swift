@@ -12,13 +12,13 @@ struct Token: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Print a bearer token for a user, or manage the tokens that hosts register with.",
         discussion: """
-            Without a subcommand, on the hub's machine: print a bearer token for the administrator or another \
+            On the hub's machine, print a bearer token for the administrator or another \
             user, valid for an hour.
 
-              corbel token --data-dir /var/lib/corbel
-              corbel token --data-dir /var/lib/corbel --user ada --group team
+              corbel token issue --data-dir /var/lib/corbel
+              corbel token issue --data-dir /var/lib/corbel --user ada --group team
 
-            With a subcommand: manage the tokens that hosts register with.
+            Manage the tokens that hosts register with.
 
               corbel token create --ttl 24h --max-uses 3
               corbel token list
@@ -34,8 +34,8 @@ struct Token: ParsableCommand {
                 it expires. To invalidate all tokens, remove the key and restart the hub, which then generates a \
                 new one. What users other than the administrator can do depends on their roles.
 
-                  corbel token --data-dir /var/lib/corbel --ttl 10m
-                  corbel token --data-dir /var/lib/corbel --user ada --group team
+                  corbel token issue --data-dir /var/lib/corbel --ttl 10m
+                  corbel token issue --data-dir /var/lib/corbel --user ada --group team
                   kubectl config set-credentials ada --token TOKEN
                 """)
 
@@ -62,75 +62,24 @@ struct Token: ParsableCommand {
                   corbel token create --ttl 1h --no-approve --label region=north
                 """)
 
-        private static let validities: ClosedRange<Duration> = .seconds(1)...(.seconds(3650 * 86_400))
-
         @OptionGroup var options: GlobalOptions
-
-        @Option(
-            help: ArgumentHelp(
-                "How long hosts can register with it, such as 90m or 7d. (default: 24h)", valueName: "duration"),
-            transform: { try DurationArgument($0) })
-        var ttl = DurationArgument(.seconds(86_400))
-
-        @Option(name: .customLong("max-uses"), help: "How many hosts can register with it.")
-        var maxUses = 1000
-
-        @Flag(name: .customLong("no-approve"), help: "Require manual approval of the hosts that register with it.")
-        var needsApproval = false
-
-        @Option(name: .customLong("label"), help: "A label for the hosts, as KEY=VALUE. May be repeated.")
-        var labels: [String] = []
-
-        func validate() throws {
-            guard (1...1_000_000).contains(maxUses) else {
-                throw ValidationError("--max-uses: \(maxUses) is not between 1 and 1000000")
-            }
-            for label in labels where !label.dropFirst().contains("=") {
-                throw ValidationError("--label: \"\(label)\" is not KEY=VALUE")
-            }
-            if let problem = LabelSyntax.problems(of: JSONValue(hostLabels), at: "--label").first {
-                throw ValidationError("\(problem)")
-            }
-            guard Self.validities.contains(ttl.duration) else {
-                throw ValidationError("--ttl: \(ttl) is not between 1s and 3650d")
-            }
-        }
+        @OptionGroup var token: TokenOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
             let secret = RegistrationSecret(from: context.random)
             return try await context.connected(options) { connection in
-                let expiry = context.time.now + ttl.duration
-                var token = RegistrationToken(namespace: connection.namespace, name: secret.id)
-                token.secretDigest = secret.secretDigest
-                token.expires = expiry
-                token.approves = !needsApproval
-                token.maxUses = maxUses
-                token.hostLabels = hostLabels
-                let created = try await connection.client.create(token, by: ObjectApplier.fieldManager)
+                let expiry = try await token.create(secret, lasting: .seconds(86_400), at: connection, context)
                 let json: JSONValue = [
-                    "name": .string(created.name), "namespace": .string(created.namespace),
+                    "name": .string(secret.id), "namespace": .string(connection.namespace),
                     "token": .string(secret.text), "expires": .string(expiry.rfc3339),
                 ]
                 context.progress.event("the token is shown only once; it expires at \(expiry.rfc3339)")
-                if let fingerprint = try? await caFingerprint(of: connection) {
+                if let fingerprint = try? CertificateInfo(pem: PEM(text: await connection.hubCA())).fingerprint {
                     context.progress.event("to pair a host in its local UI, the CA fingerprint is \(fingerprint)")
                 }
                 context.terminal.writeResult(options.output.render(json, text: secret.text + "\n"))
                 return 0
             }
-        }
-
-        private func caFingerprint(of connection: Connection) async throws -> String {
-            let request = HTTPRequest("GET", connection.server + CAHandler.path)
-            let json = try JSONValue(parsing: try await connection.httpClient.send(request, limit: 64 << 10).body)
-            return try CertificateInfo(pem: PEM(text: json["ca"]?.stringValue ?? "")).fingerprint
-        }
-
-        private var hostLabels: [String: String] {
-            let pairs = labels.map {
-                $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-            }
-            return Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
         }
     }
 

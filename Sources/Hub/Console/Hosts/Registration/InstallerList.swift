@@ -11,16 +11,14 @@ struct InstallerList: Sendable {
     private static let limit = 10
 
     private let project: String
-    private var installers: [StoredInstaller] = []
+    /// The newest first.
+    let installers: [StoredInstaller]
 
     init(in project: String, _ context: PageContext) async throws {
         self.project = project
         let registry = context.registry
-        let names = try await context.unlessForbidden(else: []) {
-            try await registry.tags(in: .installers(of: project))
-        }
-        for name in names.reversed().prefix(Self.limit) {
-            if let installer = try await registry.installer(name, of: project) { installers.append(installer) }
+        installers = try await context.unlessForbidden(else: []) {
+            try await registry.installers(of: project, limit: Self.limit)
         }
     }
 
@@ -39,17 +37,13 @@ struct InstallerList: Sendable {
 
     var html: HTML {
         guard isEmpty else {
-            return HTML([.paragraph("One installer serves any number of machines and sites.")] + installers.map(row))
+            let text = "The third step adds your settings to an installer. These links give one that knows no hub."
+            return HTML([.paragraph(text)] + installers.map(row))
         }
         let text =
-            "This project has no installer yet. Make one on a Linux machine, in the directory of Corbel's release, "
-            + "with the key that signs your images. `docs/how-to/prepare-hosts.md` lists the tools that this needs."
-        let commands = """
-            podman build --tag localhost/installer --file packaging/recipes/installer.Containerfile packaging/recipes
-            corbel image build --from containers-storage:localhost/installer --name installer --version 1.0.0 \\
-                --key bundle.key --no-push
-            corbel image iso --system installer-1.0.0.img --out installer-1.0.0.iso --push -n \(project)
-            """
+            "This project has no installer yet. On the hub's machine, this command adds one, with an OS image, "
+            + "Kubernetes and a profile. Without internet access, add `--from` and the release's starter bundle."
+        let commands = "corbel init -n \(project)"
         return HTML([.paragraph(text), .codeBlock(commands)])
     }
 

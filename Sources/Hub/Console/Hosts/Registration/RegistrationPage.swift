@@ -67,9 +67,9 @@ struct RegistrationPage: Page {
             isDone[index] ? .done : index == next ? .current : .upcoming
         }
         return .steps {
-            HTML.step("Get the installer", states[0]) { installers.html }
+            HTML.step("Add an installer to the project", states[0]) { installers.html }
             HTML.step("Create a registration token", states[1]) { tokenStep }
-            HTML.step("Make the site's user-data ISO", states[2]) { userDataStep }
+            HTML.step("Download the site's ISO", states[2]) { userDataStep }
             HTML.step("Boot the machines", states[3]) { bootStep(hasHosts) }
         }
     }
@@ -83,14 +83,14 @@ struct RegistrationPage: Page {
     }
 
     private var userDataStep: HTML {
-        let text = "This small second ISO tells a machine its hub and its token, and any name, proxy or static address."
-        return mayAdd ? step(text, "Make user data", page: "user-data", icon: .download) : .paragraph(text)
+        let text = "The ISO installs a machine, and tells it its hub, its token, and any name, proxy or static address."
+        return mayAdd ? step(text, "Download an ISO", page: "user-data", icon: .download) : .paragraph(text)
     }
 
     private func bootStep(_ hasHosts: Bool) -> HTML {
         let text =
-            "Turn off Secure Boot unless the installer is signed for it, attach both ISOs as CDs or USB sticks, "
-            + "and boot from the installer. It writes to "
+            "Turn off Secure Boot unless the installer is signed for it, attach the ISO as a CD or write it to a "
+            + "USB stick, and boot from it. The installer writes to "
             + "the only empty disk. A machine without a token then shows its name, a pairing code and a QR code: scan "
             + "that with a phone, or register the machine by its ID."
         guard mayAdd else { return .paragraph(text) }

@@ -1,19 +1,24 @@
+import Accounts
 import CloudConfig
+import ContentStore
 import CorbelAPI
 import Effects
 import HTML
+import OCI
+import Operations
 import PKI
 import Reports
 import WebUI
 
-/// Makes the user-data ISO of a site or a machine. The hub stores neither the document nor the ISO.
+/// Gives out the settings of a site or a machine: in an installer, or as a small ISO of their own. The hub stores
+/// neither the settings nor the ISO.
 struct UserDataForm {
     let form: FormState
 
     static func page(_ context: PageContext) async throws -> any Page {
         let project = try context.registrationProject()
         let html = try await html(context.form, in: project, token: "", context)
-        return RegistrationPage.form("Make a site's user data", in: project) { html }
+        return RegistrationPage.form("Download an ISO", in: project) { html }
     }
 
     /// Renders the form, which may be part of another page.
@@ -21,8 +26,12 @@ struct UserDataForm {
     {
         let (fields, url) = (UserDataForm(form: form), try await media(context).hubURL())
         let (action, back) = (ConsolePath.registration("user-data", in: project), ConsolePath.registration(in: project))
+        let installers = try await InstallerList(in: project, context).installers
+        let choices = installers.map { Choice($0.name, "The installer \($0.name), with these settings") }
+        let alone = Choice("", "Only these settings, as a second ISO beside an installer")
+        let kind = form.select("installer", "ISO", choices + [alone], value: installers.first?.name ?? "")
         return form.render(submit: "Download ISO", cancel: back, action: action) {
-            HTML.card("Registration") { HTML(fields.registration(url: url, token: token)) }
+            HTML.card("Registration") { HTML([kind] + fields.registration(url: url, token: token)) }
             HTML.card("Network", subtitle: "Only what a machine needs to reach the hub.") { HTML(fields.network) }
             HTML.card("Access and more") { HTML(fields.extras) }
         }
@@ -33,7 +42,8 @@ struct UserDataForm {
         guard await context.may("create", EdgeHost.self, in: project) else {
             throw StatusError(.forbidden, "you may not add hosts to this project")
         }
-        let document = try UserDataForm(form: context.form).document(project: project, ca: media.ca)
+        let own = try UserDataForm(form: context.form).document(project: project, ca: media.ca)
+        let document = try await addingLogin(of: context.form, to: own, media)
         let checked = HostUserData.check(document)
         try FormError.require(none: checked.problems)
         let registration = try HostUserData(document).registration
@@ -44,6 +54,7 @@ struct UserDataForm {
         }
         let name = "user-data-\(registration.name ?? TenantName.shortName(project)).iso"
         return Submission([.display(Unstructured(json: document))]) { _ in
+            if !context.form["installer"].isEmpty { return try await installer(with: document, in: project, context) }
             do {
                 return .download(try await media.userDataISO(document), name: name)
             } catch let error as EffectError where error.code == .notFound {
@@ -52,6 +63,31 @@ struct UserDataForm {
                         + "Meanwhile, choose Show YAML, and pass that to `corbel image user-data`.")
             }
         }
+    }
+
+    private static func installer(
+        with document: JSONValue, in project: String, _ context: PageContext
+    ) async throws -> Outcome {
+        guard let installer = try await context.registry.installer(context.form["installer"], of: project) else {
+            throw FormError("The project no longer has this installer.", field: "installer")
+        }
+        let stream = try await installer.stream(
+            userData: document, trustedKeys: try await context.client.imageKeys(of: project), from: context.registry,
+            project: project)
+        let name = "\(installer.name)-\(TenantName.shortName(project)).iso"
+        return .download(name: name, length: installer.file.size) { _ in try await stream.nextChunk() ?? [] }
+    }
+
+    /// Returns the user data with the administrator of the local UI, if the form names one.
+    private static func addingLogin(
+        of form: FormState, to document: JSONValue, _ media: HostMedia
+    ) async throws -> JSONValue {
+        if form["user"].isEmpty, form["password"].isEmpty { return document }
+        let (name, password) = (try form.required("user"), form.verbatim("password"))
+        if let problem = AccountAPI.problem(ofPassword: password) {
+            throw FormError("The password \(problem.detail).", field: "password")
+        }
+        return LocalLogin.adding(name: name, hash: try await media.hash(password), to: document)
     }
 
     static func media(_ context: PageContext) throws -> HostMedia {
@@ -161,6 +197,11 @@ extension UserDataForm {
     private var extras: [HTML] {
         let hasWarnings = !form.problems(of: "warnings").isEmpty || form.isChecked("warnings")
         return [
+            form.text(
+                "user", "User of the local UI",
+                hint: "An administrator of the page that each host serves on port 5080.",
+                path: "users[0].name"),
+            form.text("password", "Password of that user", kind: .password, autocomplete: "new-password"),
             form.textArea(
                 "keys", "SSH keys for root", rows: 2, hint: "Public keys, one on each line.",
                 placeholder: "ssh-ed25519 AAAA…", path: "ssh_authorized_keys"),

@@ -1,0 +1,33 @@
+import APIMachinery
+import CorbelAPI
+import PKI
+public import ResourceClient
+
+/// On a Namespace: the public keys, in PEM, that the hosts of the project's installers trust for images. The project's
+/// editors cannot change it.
+private let annotation = "corbel.dev/image-keys"
+
+extension ResourceClient {
+    /// Returns the public keys that new hosts of a project trust, each in PEM.
+    public func imageKeys(of project: String) async throws -> [String] {
+        let text = try await find(Namespace.self, name: project)?.annotation(annotation) ?? ""
+        let start = "-----BEGIN "
+        return try text.split(separator: start).filter { !$0.allSatisfy(\.isWhitespace) }.map { block in
+            // Anything else would make each installation fail, and a private key must not get into an ISO.
+            guard let key = try? SignatureVerifier(pem: PEM(text: start + block)) else {
+                throw StatusError(
+                    .invalid, "the annotation \(annotation) of \(project) must have only Ed25519 public keys")
+            }
+            return try key.pem.text
+        }
+    }
+
+    /// Has the hosts that are installed from now on trust a public key, which is in PEM.
+    public func addImageKey(_ key: String, to project: String) async throws {
+        let keys = try await imageKeys(of: project).map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
+        guard !keys.contains(where: { $0.hasPrefix(key) }) else { return }
+        let patch: JSONValue = ["metadata": ["annotations": JSONValue([annotation: keys.joined() + key])]]
+        let options = WriteOptions(fieldManager: "corbel")
+        _ = try await self.patch(Namespace.key(name: project), .merge, patch, subresource: nil, options)
+    }
+}

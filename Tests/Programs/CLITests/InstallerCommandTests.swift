@@ -1,0 +1,71 @@
+import ArgumentParser
+import Bundles
+import CorbelAPI
+import Effects
+import EffectsLinux
+import HostDisk
+import KubeClient
+import PKI
+import ResourceClient
+import Testing
+
+@testable import CLI
+
+@Suite("corbel installer")
+struct InstallerCommandTests {
+    private static func shell(_ script: String, in directory: String) async throws -> [UInt8] {
+        var command = Command("sh", ["-ec", script])
+        command.workingDirectory = directory
+        let result = try await SubprocessRunner().run(command)
+        try #require(result.isSuccess, "\(result.failureReason)")
+        return result.output
+    }
+
+    /// Stores an ISO that has the files of an installer, apart from its system.
+    private static func storeInstaller(at hub: TestHub, hasRoom: Bool = true) async throws {
+        let room = hasRoom ? "printf '{}%65534s' '' > iso/corbel/\(DiskContent.siteFile); " : ""
+        let script = "mkdir -p iso/corbel; seq 300000 > iso/corbel/system.img; " + room
+        _ = try await shell(script + "xorriso -as mkisofs -iso-level 3 -R -o plain.iso iso", in: hub.directory)
+        let options = try GlobalOptions.parse(["--kubeconfig", "\(hub.directory)/admin.kubeconfig"])
+        try await CommandContext.process.connected(options) { connection in
+            _ = try await ImageMirror(store: connection.registry, project: "default")
+                .pushInstaller("\(hub.directory)/plain.iso", files: LinuxFiles(), as: "installer-1.0.0")
+        }
+    }
+
+    @Test("A download differs from the stored installer only in its settings, whose token is valid")
+    func downloadsWithSettings() async throws {
+        try await TestHub.run { hub in
+            try await Self.storeInstaller(at: hub)
+            let loopback = try await hub.corbel("installer", "download", "--out", "site.iso")
+            #expect(loopback.code == 1 && loopback.progress.contains("hosts cannot reach the hub"))
+            let lost = try await hub.corbel("installer", "download", "--out", "no/a.iso", "--hub-url", "https://a:7443")
+            #expect(lost.code == 1, "its token is deleted again")
+            let run = try await hub.corbel(
+                "installer", "download", "--out", "site.iso", "--hub-url", "https://hub.example.com:7443", "--login",
+                "ada",
+                "--interface", "eno1", "--address", "192.0.2.11/24", input: "correct horse battery\n")
+            try #require(run.code == 0, "\(run)")
+            let extract =
+                "xorriso -osirrox on -indev site.iso -extract /corbel out; cmp out/system.img iso/corbel/system.img"
+            let site = try JSONValue(parsing: try await Self.shell(extract + "; cat out/site.json", in: hub.directory))
+            let userData = try #require(site["userData"])
+            #expect(userData["corbel", "hub", "ca"]?.stringValue?.hasPrefix("-----BEGIN CERTIFICATE") == true)
+            #expect(userData.encodedText.contains("192.0.2.11/24") && !userData.encodedText.contains("horse"))
+            let secret = try #require(RegistrationSecret(userData["corbel", "hub", "token"]?.stringValue ?? ""))
+            let tokens = try await hub.client.list(RegistrationToken.self, namespace: "default")
+            #expect(tokens.map(\.secretDigest) == [secret.secretDigest])
+            #expect(try await Self.shell("stat -c %a site.iso", in: hub.directory) == Array("600\n".utf8))
+        }
+    }
+
+    @Test("An ISO without room for settings is refused, and no token is left behind")
+    func refusesOtherISO() async throws {
+        try await TestHub.run { hub in
+            try await Self.storeInstaller(at: hub, hasRoom: false)
+            let run = try await hub.corbel("installer", "download", "--out", "a.iso", "--hub-url", "https://hub:7443")
+            #expect(run.code == 1 && run.progress.contains("takes no settings"), "\(run)")
+            #expect(try await hub.client.list(RegistrationToken.self, namespace: "default").isEmpty)
+        }
+    }
+}
