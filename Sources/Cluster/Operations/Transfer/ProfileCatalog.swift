@@ -30,6 +30,25 @@ struct ProfileCatalog {
             hint: "name one of them, such as \(first.profileName):\(first.version)")
     }
 
+    /// Returns the profile that a cluster starts from if the user names none, in its newest version.
+    func onlyBaseProfile() throws -> ClusterProfile {
+        let bases = profiles.filter { $0.layers.contains { $0.type == .os } }
+        if Set(bases.map { $0.profileName }).count == 1 {
+            let ordered = bases.compactMap { base in SemanticVersion(base.version).map { (version: $0, profile: base) }
+            }
+            if let newest = bases.count == 1 ? bases.first : ordered.max(by: { $0.version < $1.version })?.profile {
+                return newest
+            }
+        }
+        guard !bases.isEmpty else {
+            throw UserFacingError(
+                "the project \(namespace) has no profile with an OS layer", hint: "`corbel init` creates one")
+        }
+        let names = bases.map { "\($0.profileName):\($0.version)" }.sorted().joined(separator: ", ")
+        throw UserFacingError(
+            "the project \(namespace) has several profiles", hint: "pass --profile with one of \(names)")
+    }
+
     func profiles(of cluster: EdgeCluster) throws -> [ClusterProfile] {
         try cluster.profiles.map { reference in
             let version = reference.profile(among: self.profiles)?.version ?? reference.version

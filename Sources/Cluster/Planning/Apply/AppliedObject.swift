@@ -15,6 +15,17 @@ public struct AppliedObject: Sendable, Hashable {
     var resource: GroupResource
     /// The conflicts with other field managers that a dry run has found.
     var conflicts: [StatusError.Cause] = []
+    /// The hosts that stay in a cluster although the applied pools omit them, because another field manager has
+    /// added them.
+    var keptHosts: [String] = []
+
+    /// What the user has to know about ``keptHosts``.
+    var warnings: [String] {
+        keptHosts.map { host in
+            "\(object.name) keeps \(host), which the file omits, because another tool has added that host; to remove "
+                + "the host, run `corbel cluster remove-host \(object.name) \(host) -n \(object.namespace)`"
+        }
+    }
 
     /// `edgecluster.corbel.dev/site configured`, as kubectl prints it.
     public var line: String { "\(title) \(action.rawValue)" }

@@ -106,9 +106,15 @@ public struct ObjectApplier: Sendable {
         options.validation = .strict
         let before = try await client.find(object.key)
         let after = try await client.patch(object.key, .apply, object.json, subresource: nil, options)
-        return AppliedObject(
+        var applied = AppliedObject(
             action: Self.action(before, after), object: after, before: before,
             resource: try kind(of: manifest).groupResource)
+        if object.hasKind(EdgeCluster.groupKind), object.json["spec", "pools"] != nil {
+            let hosts = { (cluster: Unstructured) in EdgeCluster(cluster).pools.flatMap { $0.hosts + $0.spares } }
+            let named = Set(hosts(object))
+            applied.keptHosts = hosts(after).filter { !named.contains($0) }
+        }
+        return applied
     }
 
     /// Compares the content, because a dry run does not change the `resourceVersion`.

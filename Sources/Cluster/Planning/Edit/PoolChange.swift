@@ -59,7 +59,8 @@ public enum PoolChange: Sendable, Hashable {
 
     private static func index(ofHost host: String, in pools: [HostPool]) throws -> Int {
         if let index = pools.firstIndex(where: { ($0.hosts + $0.spares).contains(host) }) { return index }
-        throw UserFacingError("no pool of the cluster names \(host)", hint: "it may have been removed in the meantime")
+        throw UserFacingError(
+            "no pool of the cluster names \(host)", hint: "check the name; the host may also have been removed already")
     }
 }
 

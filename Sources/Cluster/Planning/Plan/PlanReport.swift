@@ -48,7 +48,8 @@ public struct PlanReport: Sendable, Hashable {
         let changed = objects.filter { $0.action != .unchanged }
         let lines = changed.map { "    \($0.title) would be \($0.action.rawValue)\n" }
         let objectText = lines.isEmpty ? "" : "Objects:\n" + lines.joined()
-        let parts = [objectText, conflictText] + clusters.map(\.text)
+        let warnings = objects.flatMap(\.warnings).map { "    \($0)\n" }.joined()
+        let parts = [objectText, conflictText, warnings.isEmpty ? "" : "Warnings:\n" + warnings] + clusters.map(\.text)
         let shown = parts.filter { !$0.isEmpty }.joined(separator: "\n")
         return shown.isEmpty && failed.isEmpty ? "No changes.\n" : shown
     }

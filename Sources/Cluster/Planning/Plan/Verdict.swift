@@ -12,6 +12,7 @@ public struct Verdict: Sendable, Hashable {
     public init() {}
 
     public init(of report: PlanReport) {
+        warnings = report.objects.flatMap(\.warnings)
         for failed in report.failed {
             let mayPass = failed.lacksObjects || failed.failure.isTransient
             if mayPass { warnings.append(failed.failure.message) } else { errors.append(failed.failure) }

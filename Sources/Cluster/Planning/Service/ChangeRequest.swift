@@ -101,7 +101,7 @@ public struct ChangePlan: Sendable {
 
     init(json: JSONValue) { self.json = json }
 
-    fileprivate init(_ report: PlanReport, saved: SavedPlan?, notes: [String]) {
+    init(_ report: PlanReport, saved: SavedPlan?, notes: [String]) {
         let verdict = Verdict(of: report)
         var json: JSONValue = [
             "report": report.json, "text": .string(report.text), "notes": JSONValue(notes),

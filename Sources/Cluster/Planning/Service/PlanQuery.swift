@@ -14,6 +14,8 @@ public enum PlanQuery: Sendable {
     case revert(String)
     /// The next step of a cluster's rotation: a ``PlanSummary``.
     case rotation(cluster: String, goal: CARotation)
+    /// A new cluster, or a new spec of a cluster: a ``ChangePlan``.
+    case edit(EdgeCluster)
 
     var json: JSONValue {
         switch self {
@@ -21,6 +23,7 @@ public enum PlanQuery: Sendable {
         case .prerequisites(let cluster): ["query": "prerequisites", "name": cluster.map { .string($0) } ?? .null]
         case .revert(let name): ["query": "revert", "name": .string(name)]
         case .rotation(let cluster, let goal): ["query": "rotation", "name": .string(cluster), "goal": goal.json]
+        case .edit(let cluster): ["query": "edit", "name": .string(cluster.name), "cluster": cluster.json]
         }
     }
 
@@ -31,8 +34,10 @@ public enum PlanQuery: Sendable {
         case ("prerequisites", let name): self = .prerequisites(cluster: name)
         case ("revert", let name?): self = .revert(name)
         case ("rotation", let name?): self = .rotation(cluster: name, goal: CARotation(json: json["goal"] ?? [:]))
+        case ("edit", _?): self = .edit(EdgeCluster(json: json["cluster"] ?? [:]))
         default:
-            throw StatusError(.badRequest, "query: must be findings, prerequisites, revert or rotation, with a name")
+            throw StatusError(
+                .badRequest, "query: must be findings, prerequisites, revert, rotation or edit, with a name")
         }
     }
 
@@ -41,7 +46,7 @@ public enum PlanQuery: Sendable {
         switch self {
         case .findings, .revert: ClusterUpdate.definition
         case .prerequisites: ClusterProfile.definition
-        case .rotation: EdgeCluster.definition
+        case .rotation, .edit: EdgeCluster.definition
         }
     }
 
@@ -67,6 +72,15 @@ public enum PlanQuery: Sendable {
             let cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: name)))
             let request = RotationRequest(of: cluster, toward: goal)
             return PlanSummary(try await request.plan(client, planning, images: images, now: now)).json
+        case .edit(var cluster):
+            cluster.namespace = namespace
+            var edit = ClusterEdit(creating: cluster)
+            if let stored = try await client.find(EdgeCluster.self, namespace: namespace, name: cluster.name) {
+                edit = ClusterEdit(changing: stored)
+                edit.cluster.spec = cluster.spec
+            }
+            let draft = try await PlanDraft(edit: edit, client: client, planning: planning, images: images, now: now)
+            return ChangePlan(draft.report, saved: nil, notes: []).json
         }
     }
 }

@@ -31,6 +31,11 @@ extension PlanningClient {
         PlanSummary(json: try await ask(.rotation(cluster: cluster, goal: goal), in: namespace))
     }
 
+    /// Plans the creation or the change of a cluster that sets no sensitive values.
+    public func plan(_ edit: ClusterEdit) async throws -> ChangePlan {
+        ChangePlan(json: try await ask(.edit(edit.cluster), in: edit.cluster.namespace))
+    }
+
     private func ask(_ query: PlanQuery, in namespace: String) async throws -> JSONValue {
         let response = try await reporting("the hub is making the plan") {
             try await self.post("query", query.json, in: namespace)

@@ -1,0 +1,101 @@
+import ArgumentParser
+import CorbelAPI
+import KubeClient
+import Operations
+import Planning
+import Reports
+import ResourceClient
+
+extension ClusterCommand {
+    /// `corbel cluster create`.
+    struct Create: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show the plan of a new cluster, create it, and wait until it is healthy.",
+            discussion: """
+                The first three hosts form the control plane, or the first one if there are fewer. The other hosts \
+                become workers. All hosts run workloads. You cannot change the endpoint and the address ranges later.
+                  corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10
+                  corbel cluster create kiosk --hosts d --profile tills --set lanes=2
+                  corbel cluster create shop-2 --hosts e --print > shop-2.yaml
+                """)
+
+        @OptionGroup var edit: ClusterEditOptions
+
+        @Argument(help: "The name of the new cluster.")
+        var name: String
+
+        @Option(help: ArgumentHelp("The hosts, separated by commas.", valueName: "hosts"), completion: .hosts)
+        var hosts: String
+
+        @Option(
+            help: ArgumentHelp(
+                "The address of the API server: a free IP address in the hosts' network, or a DNS name. Required for "
+                    + "more than one control-plane host.", valueName: "address"))
+        var endpoint: String?
+
+        @Option(
+            name: .customLong("profile"),
+            help: ArgumentHelp(
+                "A profile. May be repeated. (default: the project's only profile with an OS layer)",
+                valueName: "name[:version]"), completion: .profiles)
+        var profiles: [String] = []
+
+        @Option(help: ArgumentHelp("How many of the hosts form the control plane: 1, 3 or 5.", valueName: "number"))
+        var controlPlane: Int?
+
+        @Option(
+            name: .customLong("set"),
+            help: ArgumentHelp("The value of a variable of the profiles. May be repeated.", valueName: "name=value"),
+            transform: KeyValueArgument.init)
+        var variables: [KeyValueArgument] = []
+
+        @Option(
+            name: .customLong("variables-from"),
+            help: ArgumentHelp("A Secret with the values of sensitive variables. May be repeated.", valueName: "secret")
+        )
+        var secrets: [String] = []
+
+        @Option(
+            name: .customLong("label"), help: ArgumentHelp("A label. May be repeated.", valueName: "key=value"),
+            transform: KeyValueArgument.init)
+        var labels: [KeyValueArgument] = []
+
+        @Option(name: .customLong("pod-cidr"), help: ArgumentHelp("(default: \(Defaults.podCIDR))", valueName: "range"))
+        var podCIDR: String?
+
+        @Option(
+            name: .customLong("service-cidr"),
+            help: ArgumentHelp("(default: \(Defaults.serviceCIDR))", valueName: "range"))
+        var serviceCIDR: String?
+
+        private var hostNames: [String] { hosts.split { $0 == "," || $0.isWhitespace }.map(String.init) }
+
+        func validate() throws {
+            let count = hostNames.count
+            guard count > 0 else { throw ValidationError("--hosts: must name a host; see `corbel host list`") }
+            if let controlPlane, ![1, 3, 5].contains(controlPlane) || controlPlane > count {
+                throw ValidationError(
+                    "--control-plane: \(controlPlane) must be 1, 3 or 5, and at most the \(count) of --hosts")
+            }
+            guard endpoint != nil || controlPlane ?? count < 3 else {
+                throw ValidationError("--endpoint: is required, so that the API server stays reachable if a host fails")
+            }
+        }
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            var new = NewCluster(name: name, hosts: hostNames)
+            (new.controlPlaneSize, new.endpoint, new.profiles) = (controlPlane, endpoint, profiles)
+            (new.variables, new.secrets, new.labels) = (variables.dictionary, secrets, labels.dictionary)
+            (new.podCIDR, new.serviceCIDR) = (podCIDR, serviceCIDR)
+            return try await edit.run("Create \(name)?", in: context) { connection in
+                let (client, project) = (connection.client, connection.namespace)
+                if !edit.prints, try await client.find(EdgeCluster.self, namespace: project, name: name) != nil {
+                    throw UserFacingError(
+                        "the project \(project) has a cluster \(name) already",
+                        hint: "`corbel explain \(name) -n \(project)` shows its progress")
+                }
+                return ClusterEdit(creating: try await new.cluster(in: project, client))
+            }
+        }
+    }
+}
