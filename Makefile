@@ -222,12 +222,18 @@ build: install-build install-helm ## release binaries in bin/: corbel, corbel-ag
 	$(RELEASE_BUILD) --product corbel-agent
 	install -D --target-directory bin .build/tools/helm .build/release/{corbel,corbel-agent}
 
-release: ## an archive, Debian packages and an OCI image of the hub, in dist/
+release: ## an archive, Debian packages and an OCI image of the hub, in dist/; with STARTER=1 also the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
 	$(MAKE) build
 	packaging/build-archive
 	$(MAKE) hub-packages
+	$(if $(STARTER),$(MAKE) starter-bundle)
 	cd dist; sha256sum corbel* | tee SHA256SUMS
+
+# INIT has options of `corbel init`, such as mirrors.
+starter-bundle: install-release
+	version=$$(bin/corbel version --client); \
+	$(AS_ROOT) packaging/starter/bundle bin/corbel "dist/corbel-starter-$${version##* }.tar" $(INIT)
 
 # The part of a release that needs root and Debian's archive.
 hub-packages: install-release

@@ -240,7 +240,7 @@ let package = Package(
         module(
             "Host/HostInstaller",
             [
-                "CorbelAPI", "Effects", "Bundles", "OCI", "Registry", "CloudConfig", "CloudConfigRunner",
+                "CorbelAPI", "Effects", "PKI", "Bundles", "OCI", "Registry", "CloudConfig", "CloudConfigRunner",
                 "ContentDistribution", "HostDisk", "HostStorage", "LocalHubs", "LocalUI", logging,
             ]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
@@ -399,8 +399,8 @@ let package = Package(
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
                 "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "Operations", "Planning",
                 "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder",
-                "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts", "HostRegistration", "Hub",
-                "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
+                "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts", "HostRegistration",
+                "Hub", "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -624,9 +624,10 @@ let package = Package(
             "Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "RegistryClient", "Snapshots",
-                "ClusterControllers", "HubSync", "Operations", "Planning", "Reports", "Revisions", "Forecasts", "Hub",
-                "HubStorage", "CLI", "Kubeconfig", "TestKubernetes", "TestSupport", argumentParser, logging,
+                "KubeClient", "ResourceClient", "ResourceStore", "Bundles", "ContentStore", "OCI", "RegistryClient",
+                "Snapshots", "ClusterControllers", "HubSync", "Operations", "Planning", "Reports", "Revisions",
+                "HostDisk", "Forecasts", "Hub", "HubStorage", "CLI", "Kubeconfig", "TestKubernetes", "TestSupport",
+                argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",

@@ -15,10 +15,11 @@ public struct AirGapBundle: Sendable {
         /// The blobs of all its platforms.
         public let blobs: [Descriptor]
 
-        /// What it is: `system`, `kubernetes`, `image` for a container image, or `attachment` for a signature, an
-        /// attestation or an SBOM.
+        /// What it is: `system`, `kubernetes`, `installer`, `image` for a container image, or `attachment` for
+        /// a signature, an attestation or an SBOM.
         public var kind: String {
             if root.subject != nil || AttachmentTag(name.tag ?? "") != nil { return "attachment" }
+            if root.isInstaller { return "installer" }
             let type = root.descriptor.artifactType
             return type == .systemImage ? "system" : type == .kubernetesImage ? "kubernetes" : "image"
         }
@@ -140,7 +141,7 @@ public struct AirGapBundle: Sendable {
     public func copyImages(
         to mirror: ImageMirror, imageFilesTo repository: Repository, progress: (ImageReference) -> Void
     ) async throws {
-        for image in images {
+        for image in images where !image.root.isInstaller {
             progress(image.name)
             if image.root.isImageFile {
                 for file in image.root.layers {

@@ -51,7 +51,8 @@ public struct BundleReceipt: Sendable {
         for entry in index.manifests {
             guard let name = ImageMirror.name(of: entry), let tag = name.tag, let repository = name.mirror(in: project)
             else { continue }
-            tags.insert("\(repository):\(tag)@\(entry.digest)")
+            let destination = entry.artifactType == .installer ? .installers(of: project) : repository
+            tags.insert("\(destination):\(tag)@\(entry.digest)")
         }
     }
 

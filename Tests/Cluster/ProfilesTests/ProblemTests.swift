@@ -29,7 +29,7 @@ struct Mistake: Sendable, CustomTestStringConvertible {
         + "{{ .corbel.system.<name> }} with "
         + "cluster.name, cluster.uid, cluster.namespace, kubernetes.version, project.name, clusterprofile.name, "
         + "clusterprofile.version, clusterprofile.infra.name, clusterprofile.infra.version, clusterprofile.uid, "
-        + "clusterprofile.infra.uid, cluster.kubevip, cloud.type"
+        + "clusterprofile.infra.uid, cluster.kubevip, cluster.podCIDR, cloud.type"
     static let web = "profile services 2.0.0, layer web"
     static let values = "spec.layers[0].values"
 

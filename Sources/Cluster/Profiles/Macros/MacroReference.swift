@@ -61,6 +61,7 @@ enum SystemMacro: String, CaseIterable, Hashable {
     case profileUID = "clusterprofile.uid"
     case infraProfileUID = "clusterprofile.infra.uid"
     case endpoint = "cluster.kubevip"
+    case podCIDR = "cluster.podCIDR"
     case cloudType = "cloud.type"
     // Palette's macros for what Corbel does not have.
     case userName = "user.name"

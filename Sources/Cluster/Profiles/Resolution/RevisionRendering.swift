@@ -375,6 +375,7 @@ struct RevisionRendering {
         return [
             .clusterName: input.cluster.name, .clusterUID: input.cluster.uid,
             .clusterNamespace: input.cluster.namespace, .projectName: input.cluster.namespace,
+            .podCIDR: String((input.cluster.network?.podCIDR ?? Defaults.podCIDR).prefix { $0 != "," }),
             .kubernetesVersion: layers.first { $0.layer.type == .k8s }?.layer.pack?.version ?? "",
             .infraProfileName: base?.name ?? "", .infraProfileVersion: base?.version ?? "",
             .infraProfileUID: base?.uid ?? "", .endpoint: input.cluster.network?.controlPlaneEndpoint?.host ?? "",

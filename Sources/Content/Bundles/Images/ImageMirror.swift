@@ -118,7 +118,8 @@ public struct ImageMirror: Sendable {
     /// Stores an image, and returns its name with its digest.
     @discardableResult
     func push(_ image: SourceImage, platforms: [String]) async throws -> ImageReference {
-        let (pinned, repository) = (try Self.pin(image.name, to: image.root), try repository(of: image.name))
+        let pinned = try Self.pin(image.name, to: image.root)
+        let repository = image.root.isInstaller ? .installers(of: project) : try repository(of: image.name)
         try await store.copy(
             image.root, from: image.source, in: image.repository, to: repository,
             tag: try await tag(for: image.name, root: image.root), platforms: platforms,
@@ -181,6 +182,15 @@ public struct ImageMirror: Sendable {
         return pinned
     }
 
+    /// Returns a stored installer, under the name that it has in a bundle.
+    public func installer(_ name: String) async throws -> SourceImage {
+        let repository = Repository.installers(of: project)
+        guard let reference = ImageReference("corbel/installer:\(name)"),
+            let root = try await store.manifest(reference.manifest, in: repository), root.isInstaller
+        else { throw StatusError(.notFound, "the project \(project) has no installer \(name)") }
+        return SourceImage(name: reference, root: root, source: store, repository: repository)
+    }
+
     /// Stores an installer's ISO.
     ///
     /// - Parameter name: A valid tag.
@@ -233,4 +243,8 @@ public struct ImageMirror: Sendable {
         let text = entry.annotations["io.containerd.image.name"] ?? entry.annotations[OCILayout.nameAnnotation]
         return text.flatMap { $0.contains("/") || $0.contains(":") ? ImageReference($0) : nil }
     }
+}
+
+extension ImageManifest {
+    var isInstaller: Bool { descriptor.artifactType == .installer }
 }

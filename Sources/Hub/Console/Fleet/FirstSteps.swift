@@ -28,7 +28,8 @@ struct FirstSteps: Sendable {
                 isAllowed: await context.mayCreate(RegistrationToken.self)),
             Step(
                 title: "Choose a profile",
-                text: "A profile says what a cluster runs: the operating system, Kubernetes and add-ons.",
+                text: "A profile says what a cluster runs: the operating system, Kubernetes and add-ons."
+                    + (hasProfile ? "" : " On the hub's machine, `corbel init` adds a first profile and an installer."),
                 button: PageLink("Open profiles", ConsolePath.profiles), isDone: hasProfile,
                 isAllowed: await context.mayCreate(ClusterProfile.self)),
             Step(

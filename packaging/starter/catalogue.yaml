@@ -1,0 +1,1 @@
+../../examples/packs/registries.yaml
