@@ -115,10 +115,18 @@ def runtime() -> Path:
 
 
 def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool, architecture: str = ARCHITECTURE):
-    """Unpacks packages of a Debian release into `root`, without running their scripts.
+    """Unpacks packages of a Debian release into `root`, without running their scripts."""
+    with tempfile.TemporaryDirectory(dir=root.parent) as scratch:
+        download_debian(suite, packages, Path(scratch, "pool"), dependencies, architecture)
+        for package in sorted(Path(scratch).glob("pool/*.deb")):
+            run("dpkg-deb", "--extract", package, root)
+
+
+def download_debian(suite: str, packages: list[str], pool: Path, dependencies: bool, architecture: str = ARCHITECTURE):
+    """Downloads packages of a Debian release into the new directory `pool`.
 
     apt verifies the signatures. It uses the machine's proxy settings, but has its own sources, lists and state."""
-    with tempfile.TemporaryDirectory(dir=root.parent) as scratch:
+    with tempfile.TemporaryDirectory(dir=pool.parent) as scratch:
         state = Path(scratch)
         for name in ["lists/partial", "archives/partial", "empty"]:
             (state / name).mkdir(parents=True)
@@ -140,8 +148,7 @@ def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: boo
         run(*apt, "update", "--error-on=any")
         fetch = ["install", "--download-only"] if dependencies else ["download"]
         run(*apt, *fetch, *packages, cwd=state / "archives")
-        for package in sorted(state.glob("archives/*.deb")):
-            run("dpkg-deb", "--extract", package, root)
+        (state / "archives").rename(pool)
 
 
 def _install_from_conda(packages: list[str], names: list[str], directory: Path, with_licenses: bool = False):
