@@ -24,7 +24,7 @@ struct KindResolverTests {
         "The error for an unknown word suggests a similar one",
         arguments: [
             ("edgeclustr", "did you mean edgeclusters?"), ("xyz", "the server has "),
-            ("nodes.apps", "did you mean nodes?"), ("hosts", "did you mean edgehosts?"),
+            ("nodes.apps", "did you mean nodes?"), ("edgehots", "did you mean edgehosts?"),
             ("evnts", "did you mean events?"),
         ])
     func suggestsSimilarKind(word: String, hint: String) {

@@ -30,7 +30,7 @@ struct GetWatchTests {
             terminal: terminal)
         let client = KubeClient(server: "https://hub", httpClient: server, registry: .hub)
         let query = GetQuery(client: client, definition: Namespace.definition, selector: "")
-        let command = try Get.parse(["namespaces", "--watch"] + format)
+        let command = try await Get.asyncParse(["namespaces", "--watch"] + format)
         async let _ = time.advance(by: .seconds(1))
         if closesOutput {
             try await command.show([query], context)

@@ -3,6 +3,12 @@ import Reports
 
 /// Resolves resource names as kubectl does: plurals, singulars, short names and kinds, with or without a group.
 public struct KindResolver: Sendable {
+    /// The words of the documentation and the console. Cluster API's clusters are `clusters.cluster.x-k8s.io`.
+    private static let everydayNames = [
+        "cluster": EdgeCluster.groupKind, "host": EdgeHost.groupKind, "profile": ClusterProfile.groupKind,
+        "update": ClusterUpdate.groupKind, "revision": ClusterRevision.groupKind,
+    ]
+
     private let definitions: [ResourceDefinition]
 
     /// If a name matches kinds in several groups, the core group comes first, then Corbel's, then the others by name.
@@ -23,8 +29,10 @@ public struct KindResolver: Sendable {
         let candidates = definitions.filter { definition in
             group.map { $0 == definition.group || $0 == "\(definition.version).\(definition.group)" } ?? true
         }
+        let everyday = group == nil ? Self.everydayNames[name.hasSuffix("s") ? String(name.dropLast()) : name] : nil
         let found =
-            candidates.first { $0.plural == name } ?? candidates.first { $0.singular == name }
+            candidates.first { $0.groupKind == everyday } ?? candidates.first { $0.plural == name } ?? candidates.first
+        { $0.singular == name }
             ?? candidates.first { $0.shortNames.contains(name) }
         guard let found else { throw unknown(word) }
         return found

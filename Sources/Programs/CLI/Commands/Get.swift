@@ -26,7 +26,7 @@ struct Get: TerminalCommand {
     @Argument(help: "The kind, such as edgeclusters or ec, or KIND,KIND or KIND/NAME.", completion: .kinds)
     var kind: String
 
-    @Argument(help: "The name. (default: all objects of the kind)")
+    @Argument(help: "The name. (default: all objects of the kind)", completion: .objects)
     var name: String?
 
     @Flag(name: .shortAndLong, help: "Keep showing changes until Ctrl-C.")
@@ -79,11 +79,7 @@ struct Get: TerminalCommand {
         let table = try await query.table()
         var printed = rows.table(table)
         if printed.rows.isEmpty {
-            let scope = query.namespace.map { " in the namespace \($0)" } ?? ""
-            // The hub has no Cluster API objects after the pivot.
-            let isClusterAPI = query.definition.groupKind == Cluster.groupKind
-            let hint = isClusterAPI ? "; to list Corbel's clusters, run `corbel get edgeclusters`" : ""
-            context.progress.event("there are no \(query.definition.plural)\(scope)\(hint)")
+            try await context.reportNone(query.definition.plural, in: query.namespace, query.client)
         } else {
             context.terminal.writeResult(printed.text)
         }

@@ -8,9 +8,11 @@ import Reports
 /// `corbel image`: the system images and container images of a project.
 struct ImageCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "image", abstract: "Build systems and installers, and add images to the hub's registry.",
+        commandName: "image", abstract: "Build OS images and installers, and add images to the hub's registry.",
+        discussion: "  corbel image build --from debian-12 --name debian --version 1.0.1\n  corbel image list",
         subcommands: [
-            Build.self, Kubernetes.self, ISO.self, SiteUserData.self, Disk.self, DiskParts.self, Push.self, Diff.self,
+            List.self, Build.self, Kubernetes.self, ISO.self, SiteUserData.self, Disk.self, DiskParts.self, Push.self,
+            Diff.self,
             Release.self,
         ])
 

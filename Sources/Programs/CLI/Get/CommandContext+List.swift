@@ -1,5 +1,6 @@
 import CorbelAPI
 import KubeClient
+import Reports
 import ResourceClient
 
 extension CommandContext {
@@ -16,9 +17,25 @@ extension CommandContext {
             }
             var rows = TableRows(isWide: options.output == .wide, showsNamespace: false)
             let table = rows.table(try await connection.client.table(kind, query))
-            if table.rows.isEmpty { progress.event("there are no \(plural) in the namespace \(connection.namespace)") }
+            if table.rows.isEmpty { try await reportNone(plural, in: connection.namespace, connection.client) }
             if !table.rows.isEmpty { terminal.writeResult(table.text) }
             return 0
         }
+    }
+
+    /// Says that a list is empty.
+    ///
+    /// - Throws: `UserFacingError` if the namespace does not exist, since its name is then probably mistyped.
+    func reportNone(_ plural: String, in namespace: String?, _ client: KubeClient) async throws {
+        guard let namespace else { return progress.event("there are no \(plural)") }
+        do {
+            _ = try await client.get(Namespace.key(name: namespace))
+        } catch let error as StatusError {
+            guard error.reason != .notFound else {
+                throw UserFacingError(
+                    "there is no project \(namespace)", hint: "`corbel project list` shows the projects")
+            }
+        }
+        progress.event("there are no \(plural) in the namespace \(namespace)")
     }
 }
