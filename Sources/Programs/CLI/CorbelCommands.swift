@@ -1,36 +1,40 @@
 public import ArgumentParser
 
 /// All commands, in the groups in which `corbel --help` shows them.
+///
+/// A command is `corbel NOUN VERB`, apart from the verbs that users know from kubectl and Terraform.
 public enum CorbelCommands {
     public static let groups = [
         CommandGroup(
+            name: "Basic",
+            subcommands: [
+                Init.self, Get.self, Describe.self, Explain.self, Plan.self, Apply.self, Approve.self, Delete.self,
+                ImportCommand.self, Connect.self, Login.self,
+            ]),
+        CommandGroup(
             name: "Cluster",
             subcommands: [
-                Get.self, Explain.self, Check.self, Plan.self, Apply.self, Approve.self, RolloutCommands.self,
-                SetProfile.self, PackCommand.self, ImportCommand.self, Delete.self, ClusterCommand.self,
-                SnapshotCommand.self, FleetCommand.self,
+                ClusterCommand.self, RolloutCommands.self, FleetCommand.self, SnapshotCommand.self, AlertCommand.self,
+                ReceiverCommand.self,
             ]),
-        CommandGroup(name: "Alert", subcommands: [AlertsCommand.self, ReceiverCommand.self]),
-        CommandGroup(name: "Content", subcommands: [ImageCommand.self, BundleCommand.self, Export.self]),
+        CommandGroup(name: "Host", subcommands: [Host.self, InstallerCommand.self, Token.self, AgentModeCommand.self]),
         CommandGroup(
-            name: "Host and site",
-            subcommands: [
-                Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self,
-                SupportBundleCommand.self, AgentModeCommand.self,
-            ]),
-        CommandGroup(name: "Tenant", subcommands: [TenantCommand.self, ProjectCommand.self]),
+            name: "Content",
+            subcommands: [ProfileCommand.self, PackCommand.self, ImageCommand.self, BundleCommand.self]),
         CommandGroup(
-            name: "User",
+            name: "Access",
             subcommands: [
-                Login.self, UserCommand.self, TeamCommand.self, RoleCommand.self, APIKeyCommand.self,
-                SessionCommand.self, IdentityProviderCommand.self,
+                TenantCommand.self, ProjectCommand.self, UserCommand.self, TeamCommand.self, RoleCommand.self,
+                APIKeyCommand.self, SessionCommand.self, IdentityProviderCommand.self,
             ]),
         CommandGroup(
             name: "Hub",
             subcommands: [
-                Serve.self, ConsoleAddress.self, BackupCommand.self, Restore.self, Migrate.self, AuditCommand.self,
-                RegistryCommand.self, SystemCommand.self, CertificateCommand.self,
+                Serve.self, HubCommand.self, BackupCommand.self, AuditCommand.self, RegistryCommand.self,
+                CertificateCommand.self,
             ]),
-        CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self, ContentWorker.self]),
+        CommandGroup(
+            name: "Other",
+            subcommands: [SimCommand.self, Completion.self, Version.self, Rehearse.self, ContentWorker.self]),
     ]
 }

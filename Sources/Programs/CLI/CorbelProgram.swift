@@ -6,7 +6,10 @@ import Reports
 public enum CorbelProgram {
     public static func run(_ root: (some AsyncParsableCommand).Type) async {
         do {
-            var command = try parse(Array(CommandLine.arguments.dropFirst()), as: root)
+            let words = Array(CommandLine.arguments.dropFirst())
+            // The scripts of `corbel completion` pass this word.
+            var command =
+                words.first == "---completion" ? try await root.asyncParseAsRoot(words) : try parse(words, as: root)
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

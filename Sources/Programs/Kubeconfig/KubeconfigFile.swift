@@ -36,6 +36,9 @@ public struct KubeconfigFile: Sendable {
         var plugin: CredentialPlugin?
         var impersonated: ImpersonatedUser?
 
+        /// The file that has both the cluster and the user; `nil` if they come from two files.
+        public var file: String? { clusterFile == userFile ? userFile : nil }
+
         /// The server with its real host and its proxy, for error messages.
         public var route: String {
             server + hosts.values.map { " at \($0)" }.joined() + (proxy.map { " through the proxy \($0)" } ?? "")

@@ -21,7 +21,7 @@ public struct KubeconfigLoader: Sendable {
 
     /// How to get a new client certificate.
     public static let renewalHint =
-        "restart `corbel serve`, which writes a new admin.kubeconfig; for a site, run `corbel kubeconfig`"
+        "restart `corbel serve`, which writes a new admin.kubeconfig; for a site, run `corbel cluster kubeconfig`"
     /// How often a `tokenFile` is reread, as in client-go.
     private static let tokenFileInterval = Duration.seconds(60)
 
@@ -53,7 +53,9 @@ public struct KubeconfigLoader: Sendable {
         for candidate in location.candidates {
             var found: [KubeconfigFile] = []
             let paths = candidate.paths.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
-            for path in paths where try await files.exists(path) {
+            // Only root can look into the directory of the hub's service.
+            for path in paths
+            where candidate.isNamed ? try await files.exists(path) : (try? await files.exists(path)) == true {
                 let text = String(repairing: try await files.read(path, limit: 4 << 20))
                 found.append(try KubeconfigFile(parsing: text, from: path))
             }
@@ -70,6 +72,7 @@ public struct KubeconfigLoader: Sendable {
         to context: KubeconfigFile.Context, warn: @escaping @Sendable (String) -> Void,
         _ body: (Login) async throws -> Value
     ) async throws -> Value {
+        try Self.requireHarmless(context)
         let credentials = try await credentials(of: context)
         let anonymous = ClientIdentity(
             caBundle: try await bytes(context.caBundle, relativeTo: context.clusterFile), proxy: context.proxy,
@@ -141,6 +144,19 @@ public struct KubeconfigLoader: Sendable {
             throw UserFacingError("\(name) returned neither a token nor a certificate with its key")
         }
         return credentials
+    }
+
+    /// The hub's account can write its kubeconfig, which root reads by default. So that file may neither run a program
+    /// nor have another file sent to a server.
+    static func requireHarmless(_ context: KubeconfigFile.Context) throws {
+        guard [context.userFile, context.clusterFile].contains(KubeconfigLocation.ofService) else { return }
+        let namesFile = [context.caBundle, context.certificate, context.privateKey].contains {
+            if case .file = $0 { true } else { false }
+        }
+        guard namesFile || context.plugin != nil || context.tokenFile != nil else { return }
+        throw UserFacingError(
+            "\(KubeconfigLocation.ofService) names a program or a file, which the hub never writes there",
+            hint: "find out who has changed it: the hub may have been broken into")
     }
 
     /// Returns an error if the client certificate has expired.

@@ -11,6 +11,9 @@ struct KubeconfigLocation: Hashable {
         var isNamed: Bool
     }
 
+    /// Where the hub of the Debian package writes its kubeconfig.
+    static let ofService = "/var/lib/corbel/admin.kubeconfig"
+
     let candidates: [Candidate]
 
     init(option: String?, environment: [String: String]) {
@@ -22,7 +25,7 @@ struct KubeconfigLocation: Hashable {
             let listed = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
             // As in kubectl, $KUBECONFIG replaces ~/.kube/config.
             let home = listed.isEmpty ? environment["HOME"].map { "\($0)/.kube/config" } : nil
-            let defaults = ["admin.kubeconfig", home].compactMap(\.self).map {
+            let defaults = ["admin.kubeconfig", home, listed.isEmpty ? Self.ofService : nil].compactMap(\.self).map {
                 Candidate(paths: [$0], source: "default", isNamed: false)
             }
             let variable = Candidate(paths: listed, source: "$KUBECONFIG", isNamed: listed.count == 1)

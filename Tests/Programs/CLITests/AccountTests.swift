@@ -177,10 +177,10 @@ struct AccountTests {
         }
     }
 
-    @Test("`corbel console` prints a code for the setup page")
+    @Test("`corbel hub setup-code` prints a code for the setup page")
     func printsSetupCode() async throws {
         try await TestHub.run { hub in
-            let json = try await Self.corbel("console --data-dir . -o json", hub).json
+            let json = try await Self.corbel("hub setup-code --data-dir . -o json", hub).json
             #expect(json["address"] == .string(hub.url + "/setup") && json["code"]?.stringValue?.count == 19)
         }
     }

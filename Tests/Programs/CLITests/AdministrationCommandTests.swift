@@ -49,22 +49,22 @@ struct AdministrationCommandTests {
     @Test("The hub reports its health and its storage, and why it has no backups")
     func showsSystem() async throws {
         try await TestHub.run { hub in
-            let status = try await hub.corbel("system", "status", "-o", "json")
+            let status = try await hub.corbel("hub", "status", "-o", "json")
             #expect(status.code == 0, "\(status)")
             #expect(try status.json["version"] == "test")
-            #expect(try await hub.corbel("system", "status").results.contains("the hub has no backup"))
-            #expect(try await hub.corbel("check", "-A").results.contains("the hub has no backup"))
+            #expect(try await hub.corbel("hub", "status").results.contains("the hub has no backup"))
+            #expect(try await hub.corbel("cluster", "check", "-A").results.contains("the hub has no backup"))
             _ = try await hub.pushSystemImage()
             #expect(try await hub.corbel("registry", "gc").progress.contains("--grace-period 1m --image-retention 1m"))
-            let storage = try await hub.corbel("system", "storage")
+            let storage = try await hub.corbel("hub", "storage")
             #expect(storage.results.contains("registry of default"), "\(storage)")
-            let backups = try await hub.corbel("system", "backups", "--create")
+            let backups = try await hub.corbel("hub", "backups", "--create")
             #expect(backups.code == 1 && backups.progress.contains("--backup-dir"), "\(backups)")
-            let schedule = try await hub.corbel("system", "backup-policy", "--every", "24h")
+            let schedule = try await hub.corbel("hub", "backup-policy", "--every", "24h")
             #expect(schedule.code == 1 && schedule.progress.contains("--backup-dir"), "\(schedule)")
-            #expect(try await hub.corbel("system", "backup-policy").progress.contains("recovery-key"))
-            #expect(try await hub.corbel("system", "recovery-key").results.contains("AGE-SECRET-KEY-1"))
-            #expect(try await !hub.corbel("system", "backup-policy").progress.contains("recovery-key"))
+            #expect(try await hub.corbel("hub", "backup-policy").progress.contains("recovery-key"))
+            #expect(try await hub.corbel("hub", "recovery-key").results.contains("AGE-SECRET-KEY-1"))
+            #expect(try await !hub.corbel("hub", "backup-policy").progress.contains("recovery-key"))
         }
     }
 }

@@ -35,7 +35,7 @@ struct ApplyCommandTests {
             #expect(try both.json["items"]?.arrayValue?.contains { $0["metadata", "name"] == "north" } == true)
             #expect(try await hub.corbel("get", "ns,nonsense").progress.contains("no kind \"nonsense\""))
             #expect(try await hub.corbel("get", "ns,edgehosts", "north").progress.contains("a single kind"))
-            #expect(try await hub.corbel("get", "clusters").progress.contains("`corbel get edgeclusters`"))
+            #expect(try await hub.corbel("get", "clusters").progress.contains("there are no edgeclusters"))
             let deleted = try await hub.corbel("delete", "namespace", "north", "--no-wait")
             #expect(deleted.code == 0, "\(deleted)")
         }
@@ -58,7 +58,7 @@ struct ApplyCommandTests {
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
             #expect(try await delete("ec", "site", "--yes", answer: "").code == 0)
             _ = try await hub.client.create(Cluster(namespace: "default", name: "site"), by: "test")
-            let same = try await delete("cluster", "site", answer: "\n")
+            let same = try await delete("clusters.cluster.x-k8s.io", "site", answer: "\n")
             #expect(same.code == 1 && same.progress.contains("cluster site was not deleted"), "\(same)")
         }
     }
@@ -97,7 +97,7 @@ struct ApplyCommandTests {
             #expect(plan.results.contains("risk: kubeconfigs of site will name a single host"), "\(plan)")
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: cluster)
             #expect(applied.code == 0 && applied.results == "edgecluster.corbel.dev/site created\n", "\(applied)")
-            let check = try await hub.corbel("check", "--pre", "site")
+            let check = try await hub.corbel("cluster", "check", "--pre", "site")
             #expect(check.results.contains("× the operating system image is available"), "\(check)")
             let image = try #require(plan.results.split(separator: "no image sha256:").dropFirst().first?.prefix(64))
             try await LinuxFiles().makeDirectory("\(hub.directory)/registry/blobs/default", mode: 0o700)
@@ -333,9 +333,10 @@ struct ApplyCommandTests {
             ["apply"], ["apply", "-f", "a", "--plan", "b"], ["get"], ["frobnicate"], ["get", "ec", "-o", "xml"],
             ["apply", "-f", "a", "--timeout", "soon"], ["token", "create", "--max-uses", "0"],
             ["token", "create", "--label", "two words=x"], ["get", "ec", "a", "-A"], ["delete", "ec/a", "b"],
-            ["rollout", "revert", "site", "--downtime"], ["check", "site", "-A"], ["check", "--pre", "-A"],
-            ["set-profile", "base", "1.1.0", "site", "-l", "a=b"], ["set-profile", "base", "1.1.0", "-l", ""],
-            ["set-profile", "base", "1.1.0"],
+            ["rollout", "revert", "site", "--downtime"], ["cluster", "check", "site", "-A"],
+            ["cluster", "check", "--pre", "-A"],
+            ["profile", "set", "base", "1.1.0", "site", "-l", "a=b"], ["profile", "set", "base", "1.1.0", "-l", ""],
+            ["profile", "set", "base", "1.1.0"],
         ])
     func rejectsInvalidArguments(words: [String]) async throws {
         let run = try await CommandLineRun(words, in: "/")
@@ -362,9 +363,10 @@ struct ApplyCommandTests {
         (["delete", "namespace", ""], "must not be empty"), (["get", "namespaces", ""], "must not be empty"),
         (["explain", "nobody"], "there is no update or cluster \"nobody\""),
         (["plan", "nobody"], "there is no cluster \"nobody\""),
-        (["check", "nobody"], "there is no cluster \"nobody\""),
+        (["cluster", "check", "nobody"], "there is no cluster \"nobody\""),
         (["rollout", "pause", "nobody"], "there is no update or cluster"),
-        (["kubeconfig", "nobody"], "\"nobody\" not found"), (["apply", "-f", "nowhere.yaml"], "no such file"),
+        (["cluster", "kubeconfig", "nobody"], "\"nobody\" not found"),
+        (["apply", "-f", "nowhere.yaml"], "no such file"),
         (["get", "ec", "--kubeconfig", "nowhere"], "there is no kubeconfig at nowhere"),
         (["get", "ec", "--context", "nobody"], "no context \"nobody\""),
     ]
@@ -386,7 +388,7 @@ struct ApplyCommandTests {
             try await LinuxFiles().writeDurably("\(directory)/admin.kubeconfig", Array(text.utf8), mode: 0o600)
             let run = try await CommandLineRun(["get", "ec"], in: directory)
             #expect(run.code == 1 && run.progress.contains("nothing is listening there"), "\(run)")
-            let check = try await CommandLineRun(["check", "-o", "json"], in: directory)
+            let check = try await CommandLineRun(["cluster", "check", "-o", "json"], in: directory)
             #expect(check.code == 1)
             #expect(try check.json["passed"] == false, "\(check)")
         }

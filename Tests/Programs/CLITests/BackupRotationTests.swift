@@ -154,7 +154,7 @@ struct BackupRotationTests {
             try await makeHub(directory + "/ours")
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
             let source = ["--from=backup/\(BackupName.at(clock.now))", "--recovery-key=ours/pki/recovery.key"]
-            _ = try await CommandLineRun(["restore", "--data-dir=copy"] + source, in: directory)
+            _ = try await CommandLineRun(["backup", "restore", "--data-dir=copy"] + source, in: directory)
             // Like a second hub of the restored store, this one has nothing else from the restore.
             _ = try await SubprocessRunner().run(
                 Command(

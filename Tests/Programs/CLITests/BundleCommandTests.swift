@@ -169,19 +169,19 @@ struct BundleCommandTests {
             let cluster = Samples.cluster.replacing("1.0.0}]", with: "1.0.0}, {name: shop, version: 1.0.0}]")
             let more = "  variables: {domain: a.example}\n  update: {approvedRevision: \(Digest(of: []))}\n"
             try await Self.succeeds(source.corbel("apply", "--no-wait", "-f", "-", input: cluster + more))
-            let printed = try await source.corbel("export", "cluster", "site")
+            let printed = try await source.corbel("cluster", "export", "site")
             #expect(printed.results.contains("a.example") && printed.progress.contains("web-1.0.0"))
             for word in ["approvedRevision", "uid:", "resourceVersion", "managedFields", "\n  namespace:", "\nstatus:"]
             {
                 #expect(!printed.results.contains(word))
             }
-            try await Self.succeeds(source.corbel("export", "cluster", "site", "--out", "site"))
+            try await Self.succeeds(source.corbel("cluster", "export", "site", "--out", "site"))
             try await TestHub.run { target in
                 let system = "\(source.directory)/system.img"
                 try await Self.succeeds(target.corbel("image", "push", system, "registry.example/edge:2.1.0"))
                 try await Self.succeeds(target.corbel("apply", "--no-wait", "-f", "\(source.directory)/site"))
-                try await Self.succeeds(target.corbel("export", "cluster", "site", "--out", "site"))
-                #expect(try await target.corbel("export", "cluster", "site").results == printed.results)
+                try await Self.succeeds(target.corbel("cluster", "export", "site", "--out", "site"))
+                #expect(try await target.corbel("cluster", "export", "site").results == printed.results)
             }
         }
     }

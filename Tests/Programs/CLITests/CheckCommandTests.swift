@@ -5,19 +5,19 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel check and version against a hub", .timeLimit(.minutes(5)))
+@Suite("corbel cluster check and version against a hub", .timeLimit(.minutes(5)))
 struct CheckCommandTests {
     @Test("Check passes for a healthy server, and fails for a cluster that does not run")
     func checkFailsForClusterThatIsNotRunning() async throws {
         try await TestHub.run { hub in
-            let empty = try await hub.corbel("check")
+            let empty = try await hub.corbel("cluster", "check")
             #expect(empty.code == 0 && empty.results.contains("√ the server responds"), "\(empty)")
-            let pre = try await hub.corbel("check", "--pre")
+            let pre = try await hub.corbel("cluster", "check", "--pre")
             #expect(pre.code == 1 && pre.results.contains("× hosts have registered"), "\(pre)")
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
-            let cluster = try await hub.corbel("check", "site")
+            let cluster = try await hub.corbel("cluster", "check", "site")
             #expect(cluster.code == 1 && cluster.results.contains("× the cluster is running"), "\(cluster)")
-            let spec = try await hub.corbel("check", "--pre", "site")
+            let spec = try await hub.corbel("cluster", "check", "--pre", "site")
             #expect(spec.results.contains("√ the pools are valid"), "\(spec)")
             #expect(spec.results.contains("× the profiles resolve to a revision"), "\(spec)")
             #expect(spec.results.contains("× host-1 is available to the cluster"), "\(spec)")
@@ -31,9 +31,9 @@ struct CheckCommandTests {
             _ = try await hub.corbel(
                 "apply", "--no-wait", "-n", "north", "-f", "-", input: namespace + Samples.cluster)
             _ = try await hub.client.create(EdgeHost(namespace: "default", name: "host-1"), by: "test")
-            let one = try await hub.corbel("check")
+            let one = try await hub.corbel("cluster", "check")
             #expect(one.code == 0 && one.results.contains("there are none in the namespace default"), "\(one)")
-            let all = try await hub.corbel("check", "-A")
+            let all = try await hub.corbel("cluster", "check", "-A")
             #expect(all.code == 1 && all.results.contains("    1 in all namespaces\n"), "\(all)")
             #expect(all.results.contains("cluster north/site\n"), "\(all)")
             #expect(!all.results.contains("host-1"), "the host of that name is in another namespace: \(all)")

@@ -13,7 +13,7 @@ struct CommandPathTests {
             (["help", "rolout"], "no command `corbel rolout`", "did you mean `corbel rollout`?"),
             (["status", "site"], "no command `corbel status`", "did you mean `corbel rollout status` or"),
             (["restart", "host-1"], "no command `corbel restart`", "did you mean `corbel host restart`?"),
-            (["describe", "ec", "site"], "no command `corbel describe`", "for others, use `kubectl` with the same"),
+            (["annotate", "ec", "site"], "no command `corbel annotate`", "for others, use `kubectl` with the same"),
             (
                 ["token", "list-all"], "no command `corbel token list-all`",
                 "the commands are issue, create, list, revoke"

@@ -56,6 +56,15 @@ struct ConnectionTests {
         - {name: provider, user: {auth-provider: {name: oidc}}}
         """
 
+    @Test("The kubeconfig that the hub's account can write cannot have root's files sent anywhere")
+    func refusesFilesInKubeconfigOfService() throws {
+        let text = Samples.kubeconfig(server: "https://hub", user: ["tokenFile": "/root/.config/corbel/signing.key"])
+        let own = try KubeconfigFile(parsing: text, from: "/root/.kube/config").context(nil)
+        let ofService = try KubeconfigFile(parsing: text, from: KubeconfigLocation.ofService).context(nil)
+        try KubeconfigLoader.requireHarmless(own)
+        #expect(throws: (any Error).self) { try KubeconfigLoader.requireHarmless(ofService) }
+    }
+
     @Test("A context has a server, a namespace and credentials, embedded or in files")
     func parsesContexts() throws {
         let file = try KubeconfigFile(parsing: Self.text, from: "kubeconfig")
@@ -220,7 +229,10 @@ struct ConnectionTests {
         #expect(paths("o", both) == [["o"]])
         #expect(paths(nil, both) == [["c"]])
         #expect(paths(nil, ["KUBECONFIG": "k1:k2"]) == [["k1", "k2"], ["admin.kubeconfig"]])
-        #expect(paths(nil, ["HOME": "/home/ada"]) == [["admin.kubeconfig"], ["/home/ada/.kube/config"]])
+        #expect(
+            paths(nil, ["HOME": "/home/ada"]) == [
+                ["admin.kubeconfig"], ["/home/ada/.kube/config"], [KubeconfigLocation.ofService],
+            ])
         #expect(paths(nil, ["HOME": "/home/ada", "KUBECONFIG": "k"]) == [["k"], ["admin.kubeconfig"]])
         let missing = KubeconfigLocation(option: "o", environment: [:]).missing
         #expect(missing.message == "there is no kubeconfig at o, which is set by --kubeconfig")
@@ -280,7 +292,8 @@ struct ConnectionTests {
         let error = StatusError(.serviceUnavailable, "the store is busy")
         let failure = ConnectionDiagnosis.diagnose(error, server: "https://a") as? UserFacingError
         #expect(failure?.message == "the store is busy" && failure?.isAboutConnection == false)
-        #expect(failure?.hint.contains("corbel check") == true, "the hint is about the server, not the connection")
+        #expect(
+            failure?.hint.contains("corbel cluster check") == true, "the hint is about the server, not the connection")
     }
 
     @Test("An expired certificate is reported before anything is sent")

@@ -114,7 +114,7 @@ struct CredentialPluginTests {
                     "clientKeyData": .string(try await pem("admin.key")),
                 ])
             #expect(run.code == 0 && run.results.contains("kube-system"), "\(run)")
-            let check = try await hub.corbel("check", "--kubeconfig", "kubeconfig")
+            let check = try await hub.corbel("cluster", "check", "--kubeconfig", "kubeconfig")
             #expect(check.results.contains("the kubeconfig has no client certificate"), "\(check)")
         }
     }

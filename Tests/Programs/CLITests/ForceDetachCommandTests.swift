@@ -6,7 +6,7 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel force-detach and corbel host revoke against a hub")
+@Suite("corbel cluster force-detach and corbel host revoke against a hub")
 struct ForceDetachCommandTests {
     /// Runs `body` with a hub, the pivoted cluster `site` and its reachable host `a`.
     private func withSite(_ body: @escaping @Sendable (TestHub) async throws -> Void) async throws {
@@ -35,12 +35,12 @@ struct ForceDetachCommandTests {
     @Test("A reachable site is detached only by force, and only for its current epoch")
     func reachableSiteRequiresForce() async throws {
         try await withSite { hub in
-            let refused = try await hub.corbel("force-detach", "site")
+            let refused = try await hub.corbel("cluster", "force-detach", "site")
             #expect(
                 refused.code == 1 && refused.progress.contains("hosts of the site are still reachable: a"), "\(refused)"
             )
             #expect(try await cluster(hub).annotation(Annotation.forceDetach) == nil)
-            let detached = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            let detached = try await hub.corbel("cluster", "force-detach", "site", "--force", "--no-wait")
             #expect(detached.code == 0 && detached.results.contains("corbel explain edgecluster site"), "\(detached)")
             #expect(try await cluster(hub).annotation(Annotation.forceDetach) == "2")
         }
@@ -54,10 +54,11 @@ struct ForceDetachCommandTests {
                 "provider": "Webhook", "endpoint": "https://provider.example", "credentialsFrom": ["name": "provider"],
             ]
             _ = try await hub.client.update(changed, by: "test")
-            let refused = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            let refused = try await hub.corbel("cluster", "force-detach", "site", "--force", "--no-wait")
             #expect(refused.code == 1 && refused.progress.contains("with their disks"), "\(refused)")
             #expect(try await cluster(hub).annotation(Annotation.forceDetach) == nil)
-            let detached = try await hub.corbel("force-detach", "site", "--force", "--no-wait", "--delete-machines")
+            let detached = try await hub.corbel(
+                "cluster", "force-detach", "site", "--force", "--no-wait", "--delete-machines")
             #expect(detached.code == 0, "\(detached)")
         }
     }
@@ -73,11 +74,11 @@ struct ForceDetachCommandTests {
             site.pools[0].hosts.append("late")
             restored.restoreReport = RestoreReport(cluster: site, missing: nil)
             restored = try await hub.client.updateStatus(restored, by: "test")
-            let refused = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            let refused = try await hub.corbel("cluster", "force-detach", "site", "--force", "--no-wait")
             #expect(refused.code == 1 && refused.progress.contains("restored-with=edgehost/late"), "\(refused)")
             restored.annotations[Annotation.restoredWith] = ""
             _ = try await hub.client.update(restored, by: "test")
-            let detached = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            let detached = try await hub.corbel("cluster", "force-detach", "site", "--force", "--no-wait")
             #expect(detached.code == 0, "\(detached)")
         }
     }
@@ -91,7 +92,7 @@ struct ForceDetachCommandTests {
                 Condition(.reachable, .unknown, reason: "NoHeartbeatSinceStart"),
                 now: host.creationTimestamp ?? .init(seconds: 0))
             _ = try await hub.client.updateStatus(host, by: "test")
-            let refused = try await hub.corbel("force-detach", "site")
+            let refused = try await hub.corbel("cluster", "force-detach", "site")
             #expect(refused.code == 1 && refused.progress.contains("the hub has just started"), "\(refused)")
             #expect(try await cluster(hub).annotation(Annotation.forceDetach) == nil)
         }
@@ -103,11 +104,11 @@ struct ForceDetachCommandTests {
             var cluster = try await cluster(hub)
             cluster.json["status", "owner"] = "Hub"
             cluster = try await hub.client.updateStatus(cluster, by: "test")
-            let refused = try await hub.corbel("force-detach", "site", "--force")
+            let refused = try await hub.corbel("cluster", "force-detach", "site", "--force")
             #expect(refused.code == 1 && refused.progress.contains("the hub owns site"), "\(refused)")
             cluster.annotations[Annotation.restored] = "now"
             _ = try await hub.client.update(cluster, by: "test")
-            let detached = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            let detached = try await hub.corbel("cluster", "force-detach", "site", "--force", "--no-wait")
             #expect(detached.code == 0, "\(detached)")
         }
     }

@@ -15,7 +15,7 @@ import Testing
 @testable import Kubeconfig
 @testable import Operations
 
-@Suite("corbel kubeconfig and connect with a hub and a fake site", .timeLimit(.minutes(5)))
+@Suite("corbel cluster kubeconfig and connect with a hub and a fake site", .timeLimit(.minutes(5)))
 struct KubeconfigCommandTests {
     private static let ca: CertificateAuthority? = try? .selfSigned(
         commonName: "kubernetes", now: SystemClock().now, random: SystemRandom())
@@ -90,7 +90,7 @@ struct KubeconfigCommandTests {
     @Test("The calling user gets a kubeconfig with a key that the hub never sees")
     func issuesKubeconfig() async throws {
         try await withSite(.signs) { hub, ca in
-            let run = try await hub.corbel("kubeconfig", "site", "--ttl", "1h", "-o", "json")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site", "--ttl", "1h", "-o", "json")
             #expect(run.code == 0, "\(run)")
             #expect(try run.json["server"] == "https://192.0.2.1:6443")
             let text = try #require(try run.json["kubeconfig"]?.stringValue)
@@ -117,7 +117,7 @@ struct KubeconfigCommandTests {
             let issued = try await hub.corbel("token", "--data-dir", hub.directory, "-o", "json")
             let user: JSONValue = ["token": try #require(try issued.json["token"])]
             try await hub.write("company.kubeconfig", Samples.kubeconfig(server: hub.url, user: user))
-            let run = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "company.kubeconfig")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site", "--kubeconfig", "company.kubeconfig")
             #expect(run.code == 0 && run.progress.contains("the certificate for corbel:admin expires"), "\(run)")
         }
     }
@@ -133,7 +133,7 @@ struct KubeconfigCommandTests {
             binding.subjects = [RoleSubject(.user, "ada")]
             _ = try await hub.client.create(binding, by: "test")
             try await until { try await hub.corbel("get", "edgeclusters", "--kubeconfig", "ada.kubeconfig").code == 0 }
-            let run = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
             #expect(run.code == 0 && run.progress.contains("the certificate for ada expires"), "\(run)")
             #expect(!run.progress.contains("could not be deleted"), "\(run)")
         }
@@ -143,7 +143,8 @@ struct KubeconfigCommandTests {
     func honorsRoleAndOutputFile() async throws {
         let status: JSONValue = ["endpoints": ["192.0.2.1:6443"]]
         try await withSite(.signs, status: status) { hub, _ in
-            let run = try await hub.corbel("kubeconfig", "site", "--role", "view", "--out", "site.kubeconfig")
+            let run = try await hub.corbel(
+                "cluster", "kubeconfig", "site", "--role", "view", "--out", "site.kubeconfig")
             #expect(run.code == 0 && run.results.isEmpty && run.progress.contains("expires at"), "\(run)")
             let path = "\(hub.directory)/site.kubeconfig"
             let text = String(decoding: try await LinuxFiles().read(path, limit: 1 << 20), as: UTF8.self)
@@ -163,7 +164,7 @@ struct KubeconfigCommandTests {
     @Test("A rejection by the site is reported, and no request is left behind")
     func reportsRejectedRequest() async throws {
         try await withSite(.rejects) { hub, _ in
-            let run = try await hub.corbel("kubeconfig", "site")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site")
             #expect(run.code == 1 && run.progress.contains("did not issue a certificate: not today"), "\(run)")
             #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
         }
@@ -172,7 +173,7 @@ struct KubeconfigCommandTests {
     @Test("A certificate for another key is rejected")
     func rejectsCertificateForOtherKey() async throws {
         try await withSite(.signsForAnotherKey) { hub, _ in
-            let run = try await hub.corbel("kubeconfig", "site")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site")
             #expect(run.code == 1 && run.results.isEmpty && run.progress.contains("for another key"), "\(run)")
         }
     }
@@ -180,7 +181,7 @@ struct KubeconfigCommandTests {
     @Test("The command times out if the site does not respond")
     func timesOutForUnresponsiveSite() async throws {
         try await withSite(.ignoresRequests) { hub, _ in
-            let run = try await hub.corbel("kubeconfig", "site", "--timeout", "1s")
+            let run = try await hub.corbel("cluster", "kubeconfig", "site", "--timeout", "1s")
             #expect(run.code == 1 && run.progress.contains("has not responded within 1s"), "\(run)")
             #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
         }
@@ -240,7 +241,7 @@ struct KubeconfigCommandTests {
             (["--role", "god"], "admin"),
         ])
     func validatesArguments(words: [String], message: String) async throws {
-        let run = try await CommandLineRun(["kubeconfig", "site"] + words, in: "/nowhere")
+        let run = try await CommandLineRun(["cluster", "kubeconfig", "site"] + words, in: "/nowhere")
         #expect(run.code == 1 && run.progress.contains(message), "\(run)")
     }
 

@@ -12,7 +12,7 @@ struct LocalFailureTests {
             (["audit", "verify", "--data-dir", "none"], "no hub has served from this directory"),
             (["backup", "verify", "none"], "is not a backup"),
             (["backup", "--data-dir", "none", "--to", "new"], "no hub has served from it"),
-            (["restore", "--from", "none", "--data-dir", "new"], "is not a backup"),
+            (["backup", "restore", "--from", "none", "--data-dir", "new"], "is not a backup"),
         ])
     func fileErrorsHaveNoServerHints(words: [String], expected: String) async throws {
         try await ScratchDirectory.with { directory in

@@ -16,6 +16,15 @@ struct ReferenceTests {
     @Test("The CLI reference matches the help of the commands")
     func cliReferenceIsCurrent() throws { try compare(CLIReference.blocks, with: "docs/reference/cli.md") }
 
+    @Test("The help of every command has an example")
+    func commandsHaveExamples() {
+        let lacking = CLIReference.commands.filter { entry in
+            let configuration = entry.command.configuration
+            return configuration.subcommands.isEmpty && !configuration.discussion.contains(entry.path)
+        }
+        #expect(lacking.map(\.path) == [])
+    }
+
     @Test("The support matrix matches its table")
     func supportMatrixIsCurrent() throws {
         try compare(SupportReference.blocks, with: "docs/reference/support-matrix.md")
@@ -110,15 +119,16 @@ private enum APIReference {
 
 /// The Markdown blocks of the CLI reference: the help of every command that `corbel --help` leads to.
 private enum CLIReference {
-    private typealias Entry = (path: String, command: any ParsableCommand.Type)
+    typealias Entry = (path: String, command: any ParsableCommand.Type)
 
     private struct Root: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "corbel", groupedSubcommands: CorbelCommands.groups)
     }
 
+    static var commands: [Entry] { entries(below: Root.self, at: "corbel") }
+
     static var blocks: [String] {
-        let commands = entries(below: Root.self, at: "corbel")
         let introduction = """
             This page contains the output of `corbel help COMMAND` for every command. For what all commands have in
             common, see [CLI conventions](cli-conventions.md).

@@ -6,7 +6,7 @@ import ResourceClient
 import TestSupport
 import Testing
 
-@Suite("corbel system rotate-keys", .timeLimit(.minutes(20)))
+@Suite("corbel hub rotate-keys", .timeLimit(.minutes(20)))
 struct RotateKeysTests {
     @Test("The hub keeps its old keys until an absent host is abandoned, and then refuses the old kubeconfig")
     func replacesKeys() async throws {
@@ -30,28 +30,28 @@ struct RotateKeysTests {
             let first = try await read("admin.kubeconfig")
             try await hub.write("old", first)
 
-            #expect(try await hub.corbel("system", "rotate-keys", "--start").results.contains("default/away"))
+            #expect(try await hub.corbel("hub", "rotate-keys", "--start").results.contains("default/away"))
             let second = try await restarted(after: first)
-            #expect(try await hub.corbel("system", "status", "--kubeconfig", "old").code == 0)
+            #expect(try await hub.corbel("hub", "status", "--kubeconfig", "old").code == 0)
             let refusals = [
                 (["--without-backup"], "do not trust the new CA yet: default/away"),
                 (["--abandon", "default/awya"], "cannot abandon default/awya"),
                 (["--abandon", "default/away"], "backup"),
             ]
             for (options, text) in refusals {
-                let run = try await CommandLineRun(["system", "rotate-keys", "--finish"] + options, in: hub.directory)
+                let run = try await CommandLineRun(["hub", "rotate-keys", "--finish"] + options, in: hub.directory)
                 #expect(run.code == 1 && run.progress.contains(text), "\(run)")
             }
             _ = try await hub.corbel(
-                "system", "rotate-keys", "--finish", "--abandon", "default/away", "--without-backup")
+                "hub", "rotate-keys", "--finish", "--abandon", "default/away", "--without-backup")
             _ = try await restarted(after: second)
             try await hub.write("between", second)
-            #expect(try await hub.corbel("system", "status", "--kubeconfig", "between").code == 0)
+            #expect(try await hub.corbel("hub", "status", "--kubeconfig", "between").code == 0)
             for (name, old) in zip(names, before) {
                 #expect(try await (read(name) == old) == (name == "pki/hosts.pem"))
             }
-            #expect(try await hub.corbel("system", "rotate-keys").results.contains("No rotation is in progress"))
-            #expect(try await hub.corbel("system", "status", "--kubeconfig", "old").code == 1)
+            #expect(try await hub.corbel("hub", "rotate-keys").results.contains("No rotation is in progress"))
+            #expect(try await hub.corbel("hub", "status", "--kubeconfig", "old").code == 1)
         }
     }
 }

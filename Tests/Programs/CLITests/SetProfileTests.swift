@@ -5,7 +5,7 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel set-profile")
+@Suite("corbel profile set")
 struct SetProfileTests {
     /// Runs `body` with a hub that has two versions of the profile `base`, and clusters with these profiles.
     private func withFleet(_ body: @escaping @Sendable (TestHub) async throws -> Void) async throws {
@@ -37,7 +37,7 @@ struct SetProfileTests {
     @Test("The selected clusters that use another version get this one, and the next command is named")
     func updatesSelectedClusters() async throws {
         try await withFleet { hub in
-            let words = ["set-profile", "base", "1.1.0", "--selector", "region=north"]
+            let words = ["profile", "set", "base", "1.1.0", "--selector", "region=north"]
             let declined = try await CommandLineRun(words, in: hub.directory, isInteractive: true)
             #expect(declined.code == 1 && declined.progress.contains("nothing was changed"), "\(declined)")
             #expect(try await versions(hub) == ["1.0.0", "1.0.0", "1.1.0", "1.0.0", "1.0.0"])
@@ -62,7 +62,7 @@ struct SetProfileTests {
     @Test("The next apply of a changed cluster does not conflict")
     func nextApplyDoesNotConflict() async throws {
         try await withFleet { hub in
-            #expect(try await hub.corbel("set-profile", "base", "1.1.0", "a").code == 0)
+            #expect(try await hub.corbel("profile", "set", "base", "1.1.0", "a").code == 0)
             let old = Self.cluster("a", in: "north", of: "base, version: 1.0.0")
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: old)
             #expect(applied.code == 0 && applied.results.contains("a configured"), "\(applied)")
@@ -76,7 +76,7 @@ struct SetProfileTests {
             _ = try await hub.client.amend(key, by: "kubectl-patch") { _ in
                 ["spec": ["profiles": [["name": "other", "version": "1.0.0"], ["name": "base", "version": "1.0.0"]]]]
             }
-            #expect(try await hub.corbel("set-profile", "base", "1.1.0", "d").code == 0)
+            #expect(try await hub.corbel("profile", "set", "base", "1.1.0", "d").code == 0)
             let old = Self.cluster("d", in: "north", of: "other, version: 1.0.0")
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: old)
             #expect(applied.code == 0, "\(applied)")
@@ -87,9 +87,9 @@ struct SetProfileTests {
     @Test("A version that does not exist is rejected")
     func rejectsUnknownVersion() async throws {
         try await withFleet { hub in
-            let version = try await hub.corbel("set-profile", "base", "1.2.0", "--all")
+            let version = try await hub.corbel("profile", "set", "base", "1.2.0", "--all")
             #expect(version.code == 1 && version.progress.contains("only 1.0.0, 1.1.0"), "\(version)")
-            let profile = try await hub.corbel("set-profile", "bse", "1.1.0", "--all")
+            let profile = try await hub.corbel("profile", "set", "bse", "1.1.0", "--all")
             #expect(profile.code == 1 && profile.progress.contains("there is no profile \"bse\""), "\(profile)")
             #expect(try await versions(hub) == ["1.0.0", "1.0.0", "1.1.0", "1.0.0", "1.0.0"])
         }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel host set-system against a hub", .timeLimit(.minutes(1)))
+@Suite("corbel host set-image against a hub", .timeLimit(.minutes(1)))
 struct SetSystemTests {
     /// Creates the pack `os` 2.0.0 with its image, 3.0.0 without, and the hosts `a`, `b` and `c`.
     private static func prepare(_ hub: TestHub) async throws {
@@ -51,12 +51,12 @@ struct SetSystemTests {
             try await Self.prepare(hub)
             let version = try await hub.client.list(EdgeHost.groupKind, ListOptions()).resourceVersion
             let commands: @Sendable () async throws -> Void = {
-                let halted = try await hub.corbel("host", "set-system", "--selector", "shelf=north", "os:2.0.0")
+                let halted = try await hub.corbel("host", "set-image", "--selector", "shelf=north", "os:2.0.0")
                 #expect(halted.code == 1 && halted.results == "edgehost.corbel.dev/a runs os:2.0.0\n", "\(halted)")
                 #expect(halted.progress.contains("BootFailed: it hung"), "\(halted)")
                 #expect(try await hub.client.find(EdgeHost.self, namespace: "default", name: "c")?.system == nil)
                 #expect(try await hub.corbel("get", "edgehosts").results.contains("os:2.0.0 (BootFailed)"))
-                let retried = try await hub.corbel("host", "set-system", "b", "os:2.0.0", "--retry")
+                let retried = try await hub.corbel("host", "set-image", "b", "os:2.0.0", "--retry")
                 #expect(retried.code == 0, "\(retried)")
             }
             try await runTogether([commands, { try await Self.runAgents(hub, from: version) }])
@@ -73,7 +73,7 @@ struct SetSystemTests {
                 ("a", "other:1", "no operating-system pack"), ("a", "os:1", "only 2.0.0, 3.0.0"),
                 ("a", "os:3.0.0", "no system image os:3"), ("c", "os:2.0.0", "belongs to the EdgeCluster shop"),
             ] {
-                let result = try await hub.corbel("host", "set-system", host, pack, "--no-wait")
+                let result = try await hub.corbel("host", "set-image", host, pack, "--no-wait")
                 #expect(result.code == 1 && result.progress.contains(problem), "\(result)")
             }
             let forged: JSONValue = ["spec": ["system": ["pack": "os", "version": "2.0.0", "image": "other"]]]
@@ -88,7 +88,7 @@ struct SetSystemTests {
         try await TestHub.run(hasControllers: true) { hub in
             try await Self.prepare(hub)
             for name in ["a", "b", "c"] {
-                _ = try await hub.corbel("host", "set-system", name, "os:2.0.0", "--no-wait")
+                _ = try await hub.corbel("host", "set-image", name, "os:2.0.0", "--no-wait")
             }
             for name in ["a", "b"] {
                 let host = try await Self.host(name, at: hub) { $0.assignedTask != nil }
@@ -103,7 +103,7 @@ struct SetSystemTests {
                 $0.condition(.upToDate)?.reason.rawValue == "ImageQuarantined"
             }
             #expect(held.assignedTask == nil)
-            let refused = try await hub.corbel("host", "set-system", "a", "os:2.0.0", "--retry", "--no-wait")
+            let refused = try await hub.corbel("host", "set-image", "a", "os:2.0.0", "--retry", "--no-wait")
             #expect(refused.code == 1 && refused.progress.contains("is quarantined"), "\(refused)")
             let misnamed = try await hub.corbel("image", "release", "corbel/os:2")
             #expect(misnamed.code == 1 && misnamed.progress.contains("corbel get quarantines"), "\(misnamed)")

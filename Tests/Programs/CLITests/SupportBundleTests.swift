@@ -8,7 +8,7 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel support-bundle against a hub", .timeLimit(.minutes(5)))
+@Suite("corbel cluster support-bundle against a hub", .timeLimit(.minutes(5)))
 struct SupportBundleTests {
     /// Every planted secret contains this word.
     private static let marker = "planted"
@@ -84,7 +84,7 @@ struct SupportBundleTests {
     func containsNoSecrets() async throws {
         try await TestHub.run { hub in
             try await plant(at: hub)
-            async let running = hub.corbel("support-bundle", "site", "--out", "site.tar", "-o", "json")
+            async let running = hub.corbel("cluster", "support-bundle", "site", "--out", "site.tar", "-o", "json")
             for kind in ["site-state", "logs"] { try await respond(to: kind, at: hub) }
             let run = try await running
             #expect(run.code == 0, "\(run)")

@@ -92,8 +92,8 @@ struct TerminalTests {
 
     @Test("Ctrl-C is the normal end of a watch, and interrupts any other command")
     func interruptEndsWatchNormally() async throws {
-        #expect(try Get.parse(["ec", "--watch"]).endsByInterrupt)
-        #expect(try !Get.parse(["ec"]).endsByInterrupt)
+        #expect(try await Get.asyncParse(["ec", "--watch"]).endsByInterrupt)
+        #expect(try await !Get.asyncParse(["ec"]).endsByInterrupt)
         let terminal = RecordingTerminal()
         let context = CommandContext(
             environment: [:], directory: "/", files: LinuxFiles(), time: SystemClock(), random: SystemRandom(),

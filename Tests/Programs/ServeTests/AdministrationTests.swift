@@ -7,7 +7,7 @@ import ResourceClient
 import TestSupport
 import Testing
 
-/// `corbel token --data-dir` and `corbel audit`, with the data directory of a real server.
+/// `corbel token issue --data-dir` and `corbel audit`, with the data directory of a real server.
 @Suite("Administration commands", .timeLimit(.minutes(4)))
 struct AdministrationTests {
     private static let log = "audit/audit-000000000001.log"

@@ -11,7 +11,7 @@ import StoreSQLite
 import TestSupport
 import Testing
 
-/// `corbel backup` and `corbel restore` with a running server.
+/// `corbel backup` and `corbel backup restore` with a running server.
 @Suite("Backup and restore", .timeLimit(.minutes(4)))
 struct BackupTests {
     private static let restoredAnnotation = "corbel.dev/restored"
@@ -63,7 +63,7 @@ struct BackupTests {
             let recorded = String(
                 decoding: try await LinuxFiles().read(data + "/last-backup", limit: 64), as: UTF8.self)
             #expect(try JSONValue(parsing: Array(verified.output.utf8))["time"] == .string(String(recorded.dropLast())))
-            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new]
+            let restore = ["backup", "restore", Self.key, "--from", backup, "--data-dir", new]
             let restored = try await Corbel.run(restore, in: directory)
             #expect(restored.termination == .exited(0), "\(restored.errors)")
             try await compare(backup, with: new, in: directory)
@@ -211,11 +211,12 @@ struct BackupTests {
             let problem = fault == "key" ? "use another key" : "damaged"
             let new = directory + "/new"
             let restored = try await Corbel.run(
-                ["restore", Self.key, "--from", backup, "--data-dir", new], in: directory)
+                ["backup", "restore", Self.key, "--from", backup, "--data-dir", new], in: directory)
             #expect(restored.termination == .exited(1) && restored.errors.contains(problem), "\(restored.errors)")
             #expect(try await LinuxFiles().list(new).map(\.name) == ["lock", "restoring"])
             let served = Corbel.CommandOutput(try await ServeProcess.run(in: new) { $0.send(SIGKILL) })
-            #expect(served.termination == .exited(1) && served.errors.contains("corbel restore"), "\(served.errors)")
+            #expect(
+                served.termination == .exited(1) && served.errors.contains("corbel backup restore"), "\(served.errors)")
         }
     }
 
@@ -244,7 +245,7 @@ struct BackupTests {
                 directory + "/key", files.read(data + "/pki/recovery.key", limit: 4096), mode: 0o600)
             try await files.remove(data)
             let restored = try await Corbel.run(
-                ["restore", "--recovery-key=key", "--from", backup, "--data-dir", new], in: directory)
+                ["backup", "restore", "--recovery-key=key", "--from", backup, "--data-dir", new], in: directory)
             #expect(restored.termination == .exited(0), "\(restored.errors)")
             let ended = try await ServeProcess.run(in: new) { server in
                 let client = try await server.client()
@@ -267,7 +268,7 @@ struct BackupTests {
                 server.send(SIGTERM)
             }
             _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
-            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new, "--revoke"]
+            let restore = ["backup", "restore", Self.key, "--from", backup, "--data-dir", new, "--revoke"]
             let unknown = try await Corbel.run(restore + ["other/stolen"], in: directory)
             #expect(unknown.termination == .exited(1) && unknown.errors.contains("other/stolen"), "\(unknown.errors)")
             let restored = try await Corbel.run(restore + ["stolen"], in: directory)
@@ -293,7 +294,7 @@ struct BackupTests {
                 server.send(SIGTERM)
             }
             _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup, "--on-host=a"], in: directory)
-            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new, "--without-own-cluster"]
+            let restore = ["backup", "restore", Self.key, "--from", backup, "--data-dir", new, "--without-own-cluster"]
             let restored = try await Corbel.run(restore, in: directory)
             #expect(restored.termination == .exited(0), "\(restored.errors)")
             let keys: [String] = try await entries(of: new).map { $0.key.text }
@@ -312,7 +313,7 @@ struct BackupTests {
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
             try await ServeProcess.run(in: data) { $0.send(SIGTERM) }
             _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
-            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new]
+            let restore = ["backup", "restore", Self.key, "--from", backup, "--data-dir", new]
             async let killed = Corbel.run(restore, in: directory)
             try await kill(at: file, in: new)
             if try await killed.termination == .signalled(SIGKILL),

@@ -92,8 +92,8 @@ struct BadInputTests {
             try await files.writeDurably(directory + "/long.yaml", Array(long.utf8), mode: 0o600)
             let cases: [([String], [String])] = [
                 (["plan", "input.yaml"], ["\"input.yaml\"", "corbel plan -f input.yaml"]),
-                (["check", "nowhere"], ["no cluster \"nowhere\"", "default"]),
-                (["check", "--pre", "nowhere"], ["no cluster \"nowhere\""]),
+                (["cluster", "check", "nowhere"], ["no cluster \"nowhere\"", "default"]),
+                (["cluster", "check", "--pre", "nowhere"], ["no cluster \"nowhere\""]),
                 (["apply", "--plan", "plan.json"], ["plan.json"]),
                 (["apply", "--plan", "other.json"], ["other.json"]),
                 (["apply", "-f", "missing.yaml"], ["missing.yaml: no such file"]),

@@ -10,7 +10,7 @@ import StoreSQLite
 import TestSupport
 import Testing
 
-/// `corbel migrate` with real programs.
+/// `corbel hub migrate` with real programs.
 @Suite("Migrations between SQLite and etcd", .serialized, .timeLimit(.minutes(5)))
 struct MigrateTests {
     /// Enough objects to kill a migration while it copies them.
@@ -24,7 +24,7 @@ struct MigrateTests {
                 let revision = try await makeHub(in: old)
                 let before = try await entries(of: old)
 
-                let there = ["migrate", "--from", "sqlite:\(old)", "--to", etcd.address]
+                let there = ["hub", "migrate", "--from", "sqlite:\(old)", "--to", etcd.address]
                 let store = try await etcd.store()
                 for count in [1, 1000, 3000] {
                     try await kill(there, in: directory) { try await store.count("/") >= count }
@@ -44,11 +44,11 @@ struct MigrateTests {
                 let key = "--recovery-key=\(old)/pki/recovery.key"
                 let (backup, restored) = (directory + "/backup", directory + "/restored")
                 try await finish(["backup", "--data-dir", old, "--store", etcd.address, "--to", backup], in: directory)
-                try await finish(["restore", key, "--from", backup, "--data-dir", restored], in: directory)
+                try await finish(["backup", "restore", key, "--from", backup, "--data-dir", restored], in: directory)
                 // A restore also records its own ID.
                 expectSame(last, try await entries(of: restored).filter { $0.key != "/.backups" })
 
-                let back = ["migrate", key, "--from", etcd.address, "--to", "sqlite:\(new)"]
+                let back = ["hub", "migrate", key, "--from", etcd.address, "--to", "sqlite:\(new)"]
                 for size in [1, 1 << 20, 1 << 20] {
                     try await kill(back, in: directory) {
                         try await LinuxFiles().entry(at: new + "/store.sqlite-wal")?.size ?? 0 >= size
@@ -94,7 +94,7 @@ struct MigrateTests {
                     async let migrated: Void = {
                         _ = try await eventually("a write is acknowledged") { await acknowledged.names.first }
                         try await finish(
-                            ["migrate", server.keyOption, "--from", etcd.address, "--to", "sqlite:\(new)"],
+                            ["hub", "migrate", server.keyOption, "--from", etcd.address, "--to", "sqlite:\(new)"],
                             in: directory)
                     }()
                     await withTaskGroup { group in
@@ -128,13 +128,13 @@ struct MigrateTests {
             try await ScratchDirectory.with { directory in
                 let (one, two) = (directory + "/one", directory + "/two")
                 for path in [one, two] { try await ServeProcess.run(in: path) { $0.send(SIGTERM) } }
-                try await finish(["migrate", "--from", "sqlite:\(one)", "--to", etcd.address], in: directory)
+                try await finish(["hub", "migrate", "--from", "sqlite:\(one)", "--to", etcd.address], in: directory)
                 let arguments = [
                     ["--from", "sqlite:\(two)", "--to", etcd.address],
                     ["--from", etcd.address, "--to", "sqlite:\(two)"],
                 ]
                 for arguments in arguments {
-                    let result = try await Corbel.run(["migrate"] + arguments, in: directory)
+                    let result = try await Corbel.run(["hub", "migrate"] + arguments, in: directory)
                     #expect(result.termination == .exited(1), "\(result.errors)")
                     #expect(result.errors.contains("contains something else"), "\(result.errors)")
                 }

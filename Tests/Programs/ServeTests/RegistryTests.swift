@@ -57,8 +57,8 @@ struct RegistryTests {
                     [ "$(status /api/v1/namespaces)" != 200 ]
                     grep -q '/v2/default/app/manifests/1' data/audit/*
                     [ -z "$(grep '"verb":"patch"' data/audit/* | grep /v2/)" ]
-                    "$CORBEL" backup --data-dir data --to backup
-                    "$CORBEL" restore --from backup --data-dir restored --recovery-key data/pki/recovery.key
+                    "$CORBEL" backup create --data-dir data --to backup
+                    "$CORBEL" backup restore --from backup --data-dir restored --recovery-key data/pki/recovery.key
                     """)
             try await Self.serve(
                 directory + "/restored",

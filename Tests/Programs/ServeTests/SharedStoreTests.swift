@@ -56,7 +56,8 @@ struct SharedStoreTests {
                 let options = ["--store", etcd.address]
                 let early = Corbel.CommandOutput(
                     try await ServeProcess.run(in: own, options: options) { $0.send(SIGKILL) })
-                #expect(early.termination == .exited(1) && early.errors.contains("corbel migrate"), "\(early.errors)")
+                #expect(
+                    early.termination == .exited(1) && early.errors.contains("corbel hub migrate"), "\(early.errors)")
                 try await ServeProcess.run(in: shared, options: options) { $0.send(SIGTERM) }
                 let late = Corbel.CommandOutput(
                     try await ServeProcess.run(in: own, options: options) { $0.send(SIGKILL) })

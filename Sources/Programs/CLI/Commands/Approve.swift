@@ -42,6 +42,7 @@ struct Approve: TerminalCommand {
 
     @Argument(
         help: "The update, the cluster whose update is waiting for approval, KIND/NAME or KIND NAME.",
+        completion: .clusters,
         transform: { try ObjectArgument.clusterOrUpdate($0) })
     var names: [String] = []
 

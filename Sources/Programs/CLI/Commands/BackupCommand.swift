@@ -9,17 +9,17 @@ import Revisions
 /// `corbel backup`: creates and verifies backups of a hub.
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Back up a hub while it is serving, or verify a backup.",
+        commandName: "backup", abstract: "Back up a hub while it is serving, and verify or restore a backup.",
         discussion: """
-              corbel backup --data-dir /var/lib/corbel --to /backup/hub.tar.age
-              corbel backup --data-dir /var/lib/corbel --to /backup --keep 14
+              corbel backup create --data-dir /var/lib/corbel --to /backup/hub.tar.age
+              corbel backup create --data-dir /var/lib/corbel --to /backup --keep 14
               corbel backup verify /backup/hub.tar.age --recovery-key corbel-recovery.key
-              corbel restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
+              corbel backup restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
                 --recovery-key corbel-recovery.key
 
-            For backups that the hub makes by itself, see `corbel help system backup-policy`.
+            For backups that the hub makes by itself, see `corbel help hub backup-policy`.
             """,
-        subcommands: [Create.self, Verify.self], defaultSubcommand: Create.self)
+        subcommands: [Create.self, Verify.self, Restore.self], defaultSubcommand: Create.self)
 
     struct Create: TerminalCommand {
         static let configuration = CommandConfiguration(
@@ -32,10 +32,10 @@ struct BackupCommand: ParsableCommand {
                 With --keep, the file is named after the time, and this hub's oldest backups are then removed. \
                 Renamed backups are kept, and so is the newest one that has an undamaged store and registry.
 
-                  corbel backup --data-dir /var/lib/corbel --to /backup/hub.tar.age
-                  corbel backup --data-dir /var/lib/corbel --keep 14 \\
+                  corbel backup create --data-dir /var/lib/corbel --to /backup/hub.tar.age
+                  corbel backup create --data-dir /var/lib/corbel --keep 14 \\
                     --to https://s3.example.com/backups/hub --bucket-credentials s3.env
-                  corbel backup --data-dir /var/lib/corbel --to /backup --keep 14
+                  corbel backup create --data-dir /var/lib/corbel --to /backup --keep 14
                 """)
 
         @Option(name: .customLong("data-dir"), help: "The data directory of the hub.", completion: .directory)
@@ -135,7 +135,7 @@ struct BackupCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Restore a backup into a scratch directory, and remove that again.",
             discussion: """
-                Takes the steps of `corbel restore`: loads the hub's keys, decrypts and parses every object, and \
+                Takes the steps of a restore: loads the hub's keys, decrypts and parses every object, and \
                 compares the registry's files with their digests. The exit code is 1 if the restore fails, or if \
                 anything is damaged. Without --recovery-key, it uses the key in /var/lib/corbel.
 

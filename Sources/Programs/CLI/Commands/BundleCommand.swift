@@ -52,8 +52,15 @@ struct BundleCommand: ParsableCommand {
             help: "A cluster whose profiles to add, with the images that its variables select. May be repeated.")
         var clusters: [String] = []
 
-        @Option(help: ArgumentHelp("The Ed25519 private key, as PEM.", valueName: "file"), completion: .file())
-        var key: String
+        @Option(
+            name: .customLong("installer"),
+            help: ArgumentHelp("An installer of the project, as `corbel installer list` names it.", valueName: "name"))
+        var installers: [String] = []
+
+        @Option(
+            help: ArgumentHelp("The Ed25519 private key, as PEM. (default: that of `corbel init`)", valueName: "file"),
+            completion: .file())
+        var key: String?
 
         @Option(
             help: ArgumentHelp("An earlier bundle whose blobs to leave out.", valueName: "file"), completion: .file())
@@ -70,7 +77,9 @@ struct BundleCommand: ParsableCommand {
             guard try await !context.files.exists(context.absolute(file)) else {
                 throw UserFacingError("\(file) exists already", hint: "name a new file, or remove this one first")
             }
-            let signer = try await context.key(key, kind: "private") { try Signer(pem: $0) }
+            guard let signer = try await context.signer(key) else {
+                throw UserFacingError("there is no key to sign the bundle with", hint: "pass --key")
+            }
             let base = if let since { try await context.bundle(since, publicKey: nil) } else { AirGapBundle?.none }
             try await context.connected(options) { connection in
                 let request = BundleRequest(
@@ -82,11 +91,12 @@ struct BundleCommand: ParsableCommand {
                 }
                 try await context.withMirror(of: connection) { mirror in
                     let upstream = context.upstreamRegistries(hub: connection)
-                    let images = try await request.images(of: revisions, in: mirror, upstream: upstream) {
+                    var images = try await request.images(of: revisions, in: mirror, upstream: upstream) {
                         context.progress.status("looking up \($0)")
                     } unavailable: {
                         context.progress.event($0)
                     }
+                    for name in installers { images.append(try await mirror.installer(name)) }
                     try await BundleWriter(mirror: mirror, files: context.files, signer: signer, time: context.time)
                         .write(contents, images: images, since: base, to: context.absolute(file))
                 }
@@ -156,16 +166,8 @@ struct BundleCommand: ParsableCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let bundle = try await context.bundle(file, publicKey: publicKey)
             return try await context.connected(options) { connection in
-                let applier = try await connection.applier(force: forcesConflicts)
-                let manifests = try await context.withMirror(of: connection) { mirror in
-                    try await bundle.upload(file: file, to: mirror, applier: applier, replacesPacks: forces) {
-                        try await connection.administration.verifyBundle($0, for: connection.namespace)
-                    }
-                }
-                var report = ApplyReport()
-                try await applier.apply(manifests, of: nil, into: &report) { outcome in
-                    if case .failed(let failure) = outcome { context.show(failure) }
-                }
+                let report = try await context.push(
+                    bundle, named: file, to: connection, forces: (forces, forcesConflicts))
                 context.terminal.writeResult(
                     options.output.render(report.json, text: report.applied.map { $0.line + "\n" }.joined()))
                 return report.hasFailed ? 1 : 0
@@ -187,7 +189,25 @@ extension CommandContext {
         return key
     }
 
-    fileprivate func bundle(_ path: String, publicKey: String?) async throws -> AirGapBundle {
+    /// Uploads the content of a bundle, and applies its packs and profiles.
+    func push(
+        _ bundle: AirGapBundle, named file: String, to connection: Connection,
+        forces: (packs: Bool, conflicts: Bool) = (false, false)
+    ) async throws -> ApplyReport {
+        let applier = try await connection.applier(force: forces.conflicts)
+        let manifests = try await withMirror(of: connection) { mirror in
+            try await bundle.upload(file: file, to: mirror, applier: applier, replacesPacks: forces.packs) {
+                try await connection.administration.verifyBundle($0, for: connection.namespace)
+            }
+        }
+        var report = ApplyReport()
+        try await applier.apply(manifests, of: nil, into: &report) { outcome in
+            if case .failed(let failure) = outcome { show(failure) }
+        }
+        return report
+    }
+
+    func bundle(_ path: String, publicKey: String?) async throws -> AirGapBundle {
         var verifier: SignatureVerifier?
         if let publicKey { verifier = try await key(publicKey, kind: "public") { try SignatureVerifier(pem: $0) } }
         return try await AirGapBundle(path: absolute(path), files: files, verifier: verifier)

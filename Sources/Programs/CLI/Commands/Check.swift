@@ -7,23 +7,23 @@ import Planning
 import Reports
 import ResourceClient
 
-/// `corbel check`.
+/// `corbel cluster check`.
 struct Check: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Check the server, the fleet and the clusters, and suggest how to fix what is wrong.",
         discussion: """
             √ marks a passed check, ‼ a warning, and × a failure. The exit code is 1 if any check fails.
 
-              corbel check --pre         # the prerequisites of any new cluster
-              corbel check --pre site    # and the spec of this cluster
-              corbel check               # the server and all clusters in the namespace
-              corbel check -A            # the server and the whole fleet
-              corbel check site -o json
+              corbel cluster check --pre         # the prerequisites of any new cluster
+              corbel cluster check --pre site    # and the spec of this cluster
+              corbel cluster check               # the server and the project's clusters
+              corbel cluster check -A            # the server and the whole fleet
+              corbel cluster check site -o json
             """)
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The cluster. (default: all clusters in the namespace)")
+    @Argument(help: "The cluster. (default: all clusters in the namespace)", completion: .clusters)
     var cluster: String?
 
     @Flag(help: "Check the prerequisites of a new cluster: hosts, profiles and packs.")
@@ -104,7 +104,7 @@ struct Check: TerminalCommand {
             checks.append(.warning("the hub runs its controllers", problem, hint: "restart the hub without the option"))
         }
         if allNamespaces, let problem = warnings["backups"] {
-            let hint = "see `corbel system backups` and `corbel help system backup-policy`"
+            let hint = "see `corbel hub backups` and `corbel help hub backup-policy`"
             checks.append(.warning("the hub is backed up", problem, hint: hint))
         }
         return checks

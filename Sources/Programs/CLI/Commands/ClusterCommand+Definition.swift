@@ -30,7 +30,7 @@ extension CommandContext {
         guard others.count == 1, others[0].groupKind == EdgeCluster.groupKind else {
             throw UserFacingError(
                 "a definition has one EdgeCluster and its Secrets, not \(objects.map(\.kind).joined(separator: ", "))",
-                hint: "use cluster.yaml of `corbel export cluster`; profiles and packs belong in the bundle")
+                hint: "use cluster.yaml of `corbel cluster export`; profiles and packs belong in the bundle")
         }
         let problems: [String] =
             Self.schemaProblems(of: others[0], EdgeCluster.definition)

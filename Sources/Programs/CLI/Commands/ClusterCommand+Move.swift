@@ -26,7 +26,7 @@ extension ClusterCommand {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
+        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"), completion: .clusters)
         var name: String
 
         @Option(help: ArgumentHelp("The kubeconfig of the target hub.", valueName: "file"), completion: .file())

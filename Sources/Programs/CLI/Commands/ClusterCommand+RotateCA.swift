@@ -28,7 +28,7 @@ extension ClusterCommand {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
+        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"), completion: .clusters)
         var name: String
 
         @Option(
@@ -81,7 +81,7 @@ extension ClusterCommand {
                 let isComplete = request.reached.step == .complete
                 let hint =
                     isComplete
-                    ? "Get a new kubeconfig with `corbel kubeconfig \(name)`, and take a snapshot.\n"
+                    ? "Get a new kubeconfig with `corbel cluster kubeconfig \(name)`, and take a snapshot.\n"
                     : "To continue, run `corbel cluster rotate-ca \(name)`.\n"
                 let more = isDone ? "To start another rotation, pass --again.\n" : ""
                 let text = "\(name) has reached \(request.reached.text).\n" + hint + more

@@ -11,8 +11,27 @@ import Snapshots
 /// `corbel cluster`.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Restore a cluster, move it to another hub, or replace its CAs.",
-        subcommands: [RestoreCluster.self, Move.self, RotateCA.self, Definition.self])
+        commandName: "cluster", abstract: "Create, change, inspect and recover clusters.",
+        discussion: """
+              corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10
+              corbel cluster list
+            """,
+        subcommands: [
+            Create.self, List.self, AddHost.self, RemoveHost.self, ReplaceHost.self, SiteKubeconfig.self, Check.self,
+            SupportBundleCommand.self, Export.self, RestoreCluster.self, Move.self, RotateCA.self,
+            ForceDetachCommand.self, Definition.self,
+        ])
+
+    struct List: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List clusters with their phase and health.", discussion: "  corbel cluster list -o wide")
+
+        @OptionGroup var options: GlobalOptions
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            try await context.list(EdgeCluster.groupKind, "clusters", options)
+        }
+    }
 
     /// `corbel cluster restore`.
     struct RestoreCluster: TerminalCommand {
@@ -41,7 +60,7 @@ struct ClusterCommand: ParsableCommand {
         @OptionGroup var options: GlobalOptions
         @OptionGroup var waiting: WaitOptions
 
-        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
+        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"), completion: .clusters)
         var name: String
 
         @Option(help: ArgumentHelp("The snapshot. (default: the newest)", valueName: "name"))

@@ -15,7 +15,7 @@ struct Connect: TerminalCommand {
         discussion: """
             Use this if your machine cannot reach the site. The command listens on 127.0.0.1 and forwards connections \
             through a tunnel that the site's hosts open to the hub. TLS runs between your client and the site's API \
-            server, so the hub cannot read it. The kubeconfig is issued as by `corbel kubeconfig`.
+            server, so the hub cannot read it. The kubeconfig is issued as by `corbel cluster cluster kubeconfig`.
 
             With a command after `--`, the connection lasts as long as the command, which finds the kubeconfig in \
             $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection.

@@ -19,7 +19,8 @@ struct Explain: TerminalCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The cluster or update, its kind (such as ec or clusterupdate), or KIND/NAME.")
+    @Argument(
+        help: "The cluster or update, its kind (such as ec or clusterupdate), or KIND/NAME.", completion: .clusters)
     var object: String
 
     @Argument(help: "The name, if the first argument is a kind.")

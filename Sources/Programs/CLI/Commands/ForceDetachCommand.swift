@@ -5,7 +5,7 @@ import Operations
 import Reports
 import ResourceClient
 
-/// `corbel force-detach`.
+/// `corbel cluster force-detach`.
 struct ForceDetachCommand: TerminalCommand {
     static let configuration = CommandConfiguration(
         commandName: "force-detach",
@@ -16,7 +16,7 @@ struct ForceDetachCommand: TerminalCommand {
             once every host of the lost site has been reset or revoked. A host is reset as soon as it is \
             reachable. Everything that ran at the site and was not saved elsewhere is lost.
 
-              corbel force-detach site
+              corbel cluster force-detach site
               corbel host revoke host-1 host-2    # hosts that will never come back
               corbel delete edgecluster site      # if you no longer need the cluster
             """)
@@ -24,7 +24,7 @@ struct ForceDetachCommand: TerminalCommand {
     @OptionGroup var options: GlobalOptions
     @OptionGroup var waiting: WaitOptions
 
-    @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
+    @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"), completion: .clusters)
     var name: String
 
     @Flag(help: "Continue even if hosts of the site are reachable. They are reset, and everything on them is lost.")

@@ -23,7 +23,7 @@ extension Host {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: "The hosts.")
+        @Argument(help: "The hosts.", completion: .hosts)
         var names: [String]
 
         @Flag(help: "End the maintenance.")

@@ -9,7 +9,7 @@ import ResourceClient
 extension Host {
     struct SetSystem: TerminalCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set-system", abstract: "Install an operating system on hosts that are in no cluster.",
+            commandName: "set-image", abstract: "Install an OS image on hosts that are in no cluster.",
             discussion: """
                 Each host downloads the pack's image, boots it from its other slot, and keeps it once it has a \
                 network and reaches the hub. Otherwise it returns to its previous system. The command changes one \
@@ -17,15 +17,17 @@ extension Host {
 
                 This also works for the spares of a pool. The members of a cluster get their system from its profile.
 
-                  corbel host set-system host-4 host-5 debian:1.0.0
-                  corbel host set-system --selector shelf=north debian:1.0.0
-                  corbel host set-system host-4 debian:1.0.0 --retry
+                  corbel host set-image host-4 host-5 debian:1.0.0
+                  corbel host set-image --selector shelf=north debian:1.0.0
+                  corbel host set-image host-4 debian:1.0.0 --retry
                 """)
 
         @OptionGroup var options: GlobalOptions
         @OptionGroup var waiting: WaitOptions
 
-        @Argument(help: ArgumentHelp("The hosts, and then the pack as PACK:VERSION.", valueName: "arguments"))
+        @Argument(
+            help: ArgumentHelp("The hosts, and then the pack as PACK:VERSION.", valueName: "arguments"),
+            completion: .hosts)
         var arguments: [String]
 
         @Option(name: [.customShort("l"), .long], help: "Select the hosts by their labels, such as shelf=north.")

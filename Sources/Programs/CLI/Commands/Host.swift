@@ -21,7 +21,7 @@ struct Host: ParsableCommand {
               corbel host logs host-1
               corbel host restart host-1
               corbel host maintain host-1
-              corbel host set-system host-1 debian:1.0.0
+              corbel host set-image host-1 debian:1.0.0
               corbel host revoke host-1
             """,
         subcommands: [
@@ -55,7 +55,7 @@ struct Host: ParsableCommand {
         @OptionGroup var options: GlobalOptions
         @OptionGroup var waiting: WaitOptions
 
-        @Argument(help: ArgumentHelp("The host.", valueName: "host"))
+        @Argument(help: ArgumentHelp("The host.", valueName: "host"), completion: .hosts)
         var name: String
 
         @Option(help: "The pairing code on the machine's screen.")
@@ -114,7 +114,7 @@ struct Host: ParsableCommand {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: "The hosts.")
+        @Argument(help: "The hosts.", completion: .hosts)
         var names: [String]
 
         func run(in context: CommandContext) async throws -> Int32 {

@@ -3,7 +3,7 @@ import CorbelAPI
 import Effects
 import HubStorage
 
-/// `corbel migrate`: moves a hub's objects from one store to another.
+/// `corbel hub migrate`: moves a hub's objects from one store to another.
 struct Migrate: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Move a hub's objects from its data directory to etcd, or back.",
@@ -11,10 +11,10 @@ struct Migrate: TerminalCommand {
             Stop the hub first. The target must be empty. All objects are copied, then compared. From then on, no \
             hub can serve from the source. If the command is interrupted, run it again to continue.
 
-              corbel migrate --from sqlite:/var/lib/corbel --to etcd://127.0.0.1:2379
+              corbel hub migrate --from sqlite:/var/lib/corbel --to etcd://127.0.0.1:2379
               corbel serve --data-dir /var/lib/corbel --store etcd://127.0.0.1:2379
-              corbel migrate --from etcd://127.0.0.1:2379 --to sqlite:/var/lib/corbel-2 \\
-                --recovery-key corbel-recovery.key
+              corbel hub migrate --from etcd://127.0.0.1:2379 \\
+                --to sqlite:/var/lib/corbel-2 --recovery-key corbel-recovery.key
 
             The hub's CA and keys move with the objects. The recovery key, the registry and the audit log stay \
             where they are.

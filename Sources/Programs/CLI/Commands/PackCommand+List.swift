@@ -10,7 +10,8 @@ extension PackCommand {
     struct List: TerminalCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the hub's packs, and those that its PackRegistries offer.",
-            discussion: "Without a name, shows only the newest version that a registry has of each pack.")
+            discussion: "Without a name, shows only the newest version that a registry has of each pack.\n"
+                + "  corbel pack list\n  corbel pack list cilium")
 
         private struct Row {
             var name: String

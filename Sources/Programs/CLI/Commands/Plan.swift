@@ -33,7 +33,7 @@ struct Plan: TerminalCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The cluster. (default: every cluster that the change affects)")
+    @Argument(help: "The cluster. (default: every cluster that the change affects)", completion: .clusters)
     var cluster: String?
 
     @Option(

@@ -3,7 +3,7 @@ import CorbelAPI
 import Effects
 import HubStorage
 
-/// `corbel restore`: restores a hub from its backup.
+/// `corbel backup restore`: restores a hub from its backup.
 struct Restore: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Restore a backup to a data directory that has no store.",
@@ -11,7 +11,7 @@ struct Restore: TerminalCommand {
             The backup is verified first. If the restore is interrupted, run it again: no hub can serve from the \
             directory until a restore is complete.
 
-              corbel restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
+              corbel backup restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
                 --recovery-key corbel-recovery.key --revoke host-7
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
                 --tls-san hub.example.com

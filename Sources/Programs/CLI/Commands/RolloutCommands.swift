@@ -26,7 +26,7 @@ struct RolloutCommands: ParsableCommand {
 
         @Argument(
             help: "The cluster or update, its kind (such as ec or clusterupdate), or KIND/NAME.",
-            transform: { try ObjectArgument.clusterOrUpdate($0) })
+            completion: .clusters, transform: { try ObjectArgument.clusterOrUpdate($0) })
         var name: String
 
         @Argument(help: "The name, if the first argument is a kind.")

@@ -233,7 +233,7 @@ struct Serve: AsyncParsableCommand, Sendable {
             if omitsControllers { logger.warning("serving without controllers and console") }
             // Structured logs are collected and kept, so the code stays out of them.
             if ready.setupCode != nil, !omitsControllers {
-                logger.notice("there is no administrator yet; run `corbel console`")
+                logger.notice("there is no administrator yet; run `corbel hub setup-code`")
             }
             if lacksPublicName(url: ready.url) {
                 logger.warning("the serving certificate has no external name; pass --tls-san")
@@ -246,7 +246,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         let console =
             omitsControllers
             ? Self.noControllersWarning + "\n"
-            : setupCode.map { ConsoleAddress.instructions(url, $0) + recoveryKeyAdvice } ?? ""
+            : setupCode.map { SetupCode.instructions(url, $0) + recoveryKeyAdvice } ?? ""
         return "serving on \(url)\n" + warning + console
             + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
     }

@@ -5,10 +5,10 @@ import Planning
 import Reports
 import ResourceClient
 
-/// `corbel set-profile`.
+/// `corbel profile set`.
 struct SetProfile: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-profile",
+        commandName: "set",
         abstract: "Set the version of a profile in many clusters at once.",
         discussion: """
             On a terminal, the command shows what changes in which clusters and asks for confirmation. With --yes, or \
@@ -18,8 +18,8 @@ struct SetProfile: TerminalCommand {
             If clusters are applied from files, as with GitOps, change the version there instead: the next apply of \
             an old file restores the old version.
 
-              corbel set-profile base 1.1.0 --selector region=north
-              corbel set-profile base 1.1.0 shop-1 shop-2 --yes
+              corbel profile set base 1.1.0 --selector region=north
+              corbel profile set base 1.1.0 shop-1 shop-2 --yes
             """)
 
     @OptionGroup var options: GlobalOptions

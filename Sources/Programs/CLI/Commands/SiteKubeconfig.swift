@@ -3,7 +3,7 @@ import CorbelAPI
 import Operations
 import Planning
 
-/// `corbel kubeconfig`.
+/// `corbel cluster kubeconfig`.
 struct SiteKubeconfig: TerminalCommand {
     static let configuration = CommandConfiguration(
         commandName: "kubeconfig",
@@ -14,8 +14,8 @@ struct SiteKubeconfig: TerminalCommand {
 
             With --oidc, the kubeconfig has no credentials, and you can give it to anyone. Its users sign in at the \
             identity provider that clientConfig names in the Kubernetes layer, with the kubectl plugin oidc-login.
-              corbel kubeconfig site --out site.kubeconfig
-              corbel kubeconfig site --role view --ttl 1h > site.kubeconfig
+              corbel cluster kubeconfig site --out site.kubeconfig
+              corbel cluster kubeconfig site --role view --ttl 1h > site.kubeconfig
               kubectl --kubeconfig site.kubeconfig get nodes
             """)
 

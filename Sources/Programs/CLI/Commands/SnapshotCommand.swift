@@ -38,7 +38,7 @@ struct SnapshotCommand: ParsableCommand {
         @OptionGroup var options: GlobalOptions
         @OptionGroup var waiting: WaitOptions
 
-        @Argument(help: "The cluster.")
+        @Argument(help: "The cluster.", completion: .clusters)
         var cluster: String
 
         @Option(help: "What follows the cluster's name and a dot in the snapshot's name. (default: the time)")
@@ -88,7 +88,7 @@ struct SnapshotCommand: ParsableCommand {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: "The cluster. (default: all clusters of the project)")
+        @Argument(help: "The cluster. (default: all clusters of the project)", completion: .clusters)
         var cluster: String?
 
         func run(in context: CommandContext) async throws -> Int32 {

@@ -3,7 +3,7 @@ import CorbelAPI
 import Diagnostics
 import Effects
 
-/// `corbel support-bundle`.
+/// `corbel cluster support-bundle`.
 struct SupportBundleCommand: TerminalCommand {
     static let configuration = CommandConfiguration(
         commandName: "support-bundle",
@@ -13,8 +13,8 @@ struct SupportBundleCommand: TerminalCommand {
             and the logs of up to \(SupportBundle.hostLimit) hosts. Whatever cannot be reached is left out, with a \
             warning. It has no Secrets, values, manifests, variables or user data, and credentials in logs are masked.
 
-              corbel support-bundle site
-              corbel support-bundle site --since 1d --out site.tar
+              corbel cluster support-bundle site
+              corbel cluster support-bundle site --since 1d --out site.tar
             """)
 
     private static let periods: ClosedRange<Duration> = .seconds(1)...(.seconds(30 * 86_400))
@@ -24,7 +24,7 @@ struct SupportBundleCommand: TerminalCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The cluster.")
+    @Argument(help: "The cluster.", completion: .clusters)
     var cluster: String
 
     @Option(

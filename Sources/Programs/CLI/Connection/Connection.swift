@@ -1,6 +1,7 @@
 import Administration
 import CorbelAPI
 import Effects
+import HostRegistration
 import KubeClient
 import Kubeconfig
 import Planning
@@ -44,7 +45,10 @@ struct Connection: Sendable {
     /// The hub's endpoints for administrators.
     var administration: AdministrationClient { AdministrationClient(server: server, http: httpClient) }
 
-    /// The operating-system images at the server.
+    /// Returns the CA with which hosts verify the hub, in PEM.
+    func hubCA() async throws -> String {
+        try await client.document(CAHandler.path)["ca"]?.stringValue ?? ""
+    }
 }
 
 extension CommandContext {

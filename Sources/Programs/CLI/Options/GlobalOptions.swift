@@ -6,7 +6,7 @@ struct GlobalOptions: ParsableArguments, Sendable {
         help: ArgumentHelp(
             """
             The kubeconfig to use. (default: $CORBEL_KUBECONFIG, then $KUBECONFIG, then ./admin.kubeconfig, then \
-            ~/.kube/config)
+            ~/.kube/config, then /var/lib/corbel/admin.kubeconfig)
             """, valueName: "file"),
         completion: .file())
     var kubeconfig: String?

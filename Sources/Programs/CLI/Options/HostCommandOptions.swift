@@ -5,7 +5,7 @@ import HostRegistration
 struct HostCommandOptions: ParsableArguments, Sendable {
     private static let timeouts: ClosedRange<Duration> = .seconds(1)...(.seconds(30 * 86_400))
 
-    @Argument(help: ArgumentHelp("The host.", valueName: "host"))
+    @Argument(help: ArgumentHelp("The host.", valueName: "host"), completion: .hosts)
     var name: String
 
     @Option(

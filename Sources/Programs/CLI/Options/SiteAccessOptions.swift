@@ -23,7 +23,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     private static let defaultValidity = Duration.seconds(8 * 3600)
     private static let validities: ClosedRange<Duration> = .seconds(600)...(.seconds(86_400))
 
-    @Argument(help: "The cluster.")
+    @Argument(help: "The cluster.", completion: .clusters)
     var cluster: String
 
     @Option(help: "The role at the site: admin has full access, and view reads everything except secret values.")

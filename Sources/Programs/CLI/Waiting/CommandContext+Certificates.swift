@@ -14,7 +14,8 @@ extension CommandContext {
         let timeoutError = UserFacingError(
             "the site of \(name) has not responded within \(DurationArgument(timeout))",
             hint:
-                "run `corbel check \(name) -n \(request.cluster.namespace)` to see whether the site is reachable")
+                "run `corbel cluster check \(name) -n \(request.cluster.namespace)` to see if the site is reachable"
+        )
         let waiter = ObjectWaiter(
             client: client, time: time, progress: progress, timeout: timeout, timeoutError: timeoutError,
             subject: "a certificate from the site of \(name)")

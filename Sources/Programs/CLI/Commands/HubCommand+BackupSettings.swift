@@ -3,16 +3,16 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 
-extension SystemCommand {
+extension HubCommand {
     struct Policy: TerminalCommand {
         static let configuration = CommandConfiguration(
             commandName: "backup-policy", abstract: "Show or change when the hub backs itself up, and where to.",
             discussion: """
                 What no option names stays as it is. The hub accepts a bucket only if it can write to it.
 
-                  corbel system backup-policy --every 24h --keep 14 \\
+                  corbel hub backup-policy --every 24h --keep 14 \\
                     --bucket https://s3.example.com/backups/hub --bucket-credentials s3.env
-                  corbel system backup-policy --every never
+                  corbel hub backup-policy --every never
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -84,7 +84,7 @@ extension SystemCommand {
             discussion: """
                 Keep the key away from the hub and from its backups: whoever has both can act as the hub.
 
-                  corbel system recovery-key > corbel-recovery.key
+                  corbel hub recovery-key > corbel-recovery.key
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -100,6 +100,6 @@ extension SystemCommand {
 extension CommandContext {
     func warn(ofUnsavedKeyIn status: BackupStatus) {
         guard !status.isRecoveryKeySaved else { return }
-        progress.event("warning: a restore needs the recovery key; save it with `corbel system recovery-key`")
+        progress.event("warning: a restore needs the recovery key; save it with `corbel hub recovery-key`")
     }
 }

@@ -6,16 +6,16 @@ import KubeClient
 import Reports
 import ResourceClient
 
-/// `corbel alerts`.
-struct AlertsCommand: TerminalCommand {
+/// `corbel alert list`.
+struct ListAlerts: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "alerts", abstract: "List the alerts of clusters, with their causes.",
+        commandName: "list", abstract: "List the alerts of clusters, with their causes.",
         discussion: """
             An alert is pending until its problem has lasted for `spec.health.alertAfter` of its cluster. Then it \
             fires, and goes to the project's receivers.
 
-              corbel alerts -A
-              corbel alerts shop-1 --history
+              corbel alert list -A
+              corbel alert list shop-1 --history
             """)
 
     @OptionGroup var options: GlobalOptions
@@ -90,4 +90,11 @@ struct AlertsCommand: TerminalCommand {
             return [cluster, name, state, severity.rawValue, age, message]
         }
     }
+}
+
+/// `corbel alert`.
+struct AlertCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "alert", abstract: "List the alerts of clusters.", discussion: "  corbel alert list",
+        subcommands: [ListAlerts.self])
 }

@@ -5,19 +5,23 @@ import Effects
 import Reports
 import Revisions
 
-/// `corbel system`: what the system console shows, for system administrators.
-struct SystemCommand: ParsableCommand {
+/// `corbel hub`: what the system console shows, for system administrators.
+struct HubCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "system", abstract: "Show the health, the storage and the backups of a running hub.",
+        commandName: "hub", abstract: "Show the health, the storage and the backups of a hub, and maintain it.",
         discussion: """
-              corbel system status
-              corbel system backups --create
-            """, subcommands: [Status.self, Storage.self, Backups.self, Policy.self, Key.self, RotateKeys.self])
+              corbel hub status
+              corbel hub backups --create
+            """,
+        subcommands: [
+            Status.self, Storage.self, Backups.self, Policy.self, Key.self, RotateKeys.self, SetupCode.self,
+            Migrate.self,
+        ])
 
     struct Status: TerminalCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the hub's version and readiness. The exit code is 1 if a check fails.",
-            discussion: "  corbel system status")
+            discussion: "  corbel hub status")
 
         @OptionGroup var options: GlobalOptions
 
@@ -38,7 +42,7 @@ struct SystemCommand: ParsableCommand {
     struct Storage: TerminalCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the size of each tenant's content, of the store and of the audit log.",
-            discussion: "  corbel system storage")
+            discussion: "  corbel hub storage")
 
         @OptionGroup var options: GlobalOptions
 
@@ -59,9 +63,9 @@ struct SystemCommand: ParsableCommand {
             discussion: """
                 The hub does the work, and continues if the command is interrupted.
 
-                  corbel system backups
-                  corbel system backups --create
-                  corbel system backups --verify corbel-2026-03-01T01-00-00Z.tar.age
+                  corbel hub backups
+                  corbel hub backups --create
+                  corbel hub backups --verify corbel-2026-03-01T01-00-00Z.tar.age
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -105,7 +109,7 @@ struct SystemCommand: ParsableCommand {
             } catch let error as StatusError where [.conflict, .notFound].contains(error.reason) {
                 throw UserFacingError(
                     error.message,
-                    hint: error.reason == .notFound ? "run `corbel system backups` to list the backups" : "")
+                    hint: error.reason == .notFound ? "run `corbel hub backups` to list the backups" : "")
             }
             guard !waiting.doesNotWait else { return status }
             defer { context.progress.end() }
@@ -114,7 +118,7 @@ struct SystemCommand: ParsableCommand {
                 guard context.time.uptime < deadline else {
                     throw UserFacingError(
                         "timed out after \(DurationArgument(waiting.limit)): the hub is \(job.summary)",
-                        hint: "the job continues; run `corbel system backups` to see its progress")
+                        hint: "the job continues; run `corbel hub backups` to see its progress")
                 }
                 context.progress.status(job.summary)
                 try await context.time.sleep(for: .seconds(1))

@@ -2,16 +2,16 @@ import Accounts
 import ArgumentParser
 import CorbelAPI
 
-/// `corbel console`.
-struct ConsoleAddress: TerminalCommand {
+/// `corbel hub setup-code`.
+struct SetupCode: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "console", abstract: "Print a one-time code that sets the administrator's password.",
+        commandName: "setup-code", abstract: "Print a one-time code that sets the administrator's password.",
         discussion: """
             Run this on the hub's machine while the hub is running: for the first visit to the console, or if the \
             password of admin is lost. The code is valid for a day. Browsers do not trust the hub's CA by default: \
             import DIR/pki/ca.pem, or compare the certificate when the browser warns.
 
-              corbel console --data-dir /var/lib/corbel
+              corbel hub setup-code --data-dir /var/lib/corbel
             """)
 
     @Option(name: .customLong("data-dir"), help: "The data directory of the hub.", completion: .directory)

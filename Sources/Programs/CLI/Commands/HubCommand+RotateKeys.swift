@@ -3,8 +3,8 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 
-extension SystemCommand {
-    /// `corbel system rotate-keys`.
+extension HubCommand {
+    /// `corbel hub rotate-keys`.
     struct RotateKeys: TerminalCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-keys", abstract: "Replace the hub's CA and the key that signs its revisions.",
@@ -15,9 +15,9 @@ extension SystemCommand {
 
                 An abandoned site follows the hub when it returns. Until then, it trusts whoever has the old keys.
 
-                  corbel system rotate-keys --start
-                  corbel system rotate-keys --ca-out ca.pem      # for the users' kubeconfigs
-                  corbel system rotate-keys --finish --abandon shops/berlin
+                  corbel hub rotate-keys --start
+                  corbel hub rotate-keys --ca-out ca.pem      # for the users' kubeconfigs
+                  corbel hub rotate-keys --finish --abandon shops/berlin
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -70,7 +70,7 @@ extension SystemCommand {
                 : "These do not trust the new CA yet:\n" + status.awaited.map { "    \($0)\n" }.joined()
             return "The rotation started at \(started.rfc3339). " + awaited
                 + "Give users both CAs (--ca-out) and new client certificates, copy the hub's admin.kubeconfig again,\n"
-                + "make a backup, and then run `corbel system rotate-keys --finish`.\n"
+                + "make a backup, and then run `corbel hub rotate-keys --finish`.\n"
         }
     }
 }
