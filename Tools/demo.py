@@ -123,7 +123,7 @@ class Demo:
             os.chown(file, int(os.environ.get("SUDO_UID", 0)), int(os.environ.get("SUDO_GID", 0)))
 
     def _next_steps(self, lab: Lab) -> str:
-        setup = json.loads(lab.hub.corbel("console", "--data-dir", lab.hub.data, "--output", "json"))
+        setup = json.loads(lab.hub.corbel("hub", "setup-code", "--data-dir", lab.hub.data, "--output", "json"))
         directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
         return f"""
 The cluster {CLUSTER} is green.

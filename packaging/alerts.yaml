@@ -35,7 +35,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The check {{ $labels.check }} of {{ $labels.namespace }}/{{ $labels.cluster }} fails.
-          command: corbel alerts {{ $labels.cluster }} -n {{ $labels.namespace }}
+          command: corbel alert list {{ $labels.cluster }} -n {{ $labels.namespace }}
 
       # A site that has lost most of its control plane cannot report it.
       - alert: CorbelHostsUnreachable
@@ -124,4 +124,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The hub {{ $labels.instance }} has not been backed up for two days.
-          command: corbel system backups
+          command: corbel hub backups

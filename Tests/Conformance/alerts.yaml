@@ -49,7 +49,7 @@ tests:
           - exp_labels: {severity: warning, namespace: n, cluster: c, check: PodStatus}
             exp_annotations:
               summary: The check PodStatus of n/c fails.
-              command: corbel alerts c -n n
+              command: corbel alert list c -n n
       - alertname: CorbelClusterRed
         eval_time: 10m
         exp_alerts:
@@ -128,4 +128,4 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: The hub a has not been backed up for two days.
-              command: corbel system backups
+              command: corbel hub backups

@@ -82,7 +82,7 @@ def test_an_alert_arrives_once_despite_a_failure_and_a_restart(own_hub, kubectl,
     eventually(lambda: kubectl.json("get", "receiver", "hook").get("status", {}).get("pending"), 1)
     eventually(lambda: len(kubectl.json("get", "alertlog", "shop")["status"].get("delivered", {})), 2)
     assert "responded with 503" in corbel(own_hub, "receiver", "list").stdout
-    assert CAUSE in corbel(own_hub, "alerts").stdout
+    assert CAUSE in corbel(own_hub, "alert", "list").stdout
     assert receivers.active_alerts()["CorbelPodStatus"]["annotations"]["summary"] == CAUSE
 
     restart(own_hub)

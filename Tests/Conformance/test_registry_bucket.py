@@ -97,19 +97,19 @@ def test_a_scheduled_backup_in_a_bucket_and_the_key_restore_the_hub(hubs, bucket
     send(hub, "PUT", f"{upload}?digest={digest}", blob, 201)
     admin, credentials = f"--kubeconfig={hub.kubeconfig}", f"--bucket-credentials={tmp_path}/one/key"
     key = tmp_path / "recovery.key"
-    key.write_text(corbel("system", "recovery-key", admin))
+    key.write_text(corbel("hub", "recovery-key", admin))
 
     seaweedfs.hub_options(bucket, tmp_path, "wrong")
-    policy = ["system", "backup-policy", admin, "--every=24h", f"--bucket={bucket}/backups"]
+    policy = ["hub", "backup-policy", admin, "--every=24h", f"--bucket={bucket}/backups"]
     corbel(*policy, f"--bucket-credentials={tmp_path}/key", status=1)
     corbel(*policy, credentials)
     deadline = time.monotonic() + 300
-    while "endTime" not in (first := json.loads(corbel("system", "backups", admin, "--output=json")))["job"]:
+    while "endTime" not in (first := json.loads(corbel("hub", "backups", admin, "--output=json")))["job"]:
         assert time.monotonic() < deadline, first
         time.sleep(1)
     assert len(first["backups"]) == 1 and seaweedfs.SECRET not in str(first), first
-    corbel("system", "backup-policy", admin, "--keep=1")
-    [last] = json.loads(corbel("system", "backups", admin, "--create", "--output=json"))["backups"]
+    corbel("hub", "backup-policy", admin, "--keep=1")
+    [last] = json.loads(corbel("hub", "backups", admin, "--create", "--output=json"))["backups"]
     assert last not in first["backups"]
 
     hub.kill()
@@ -117,6 +117,6 @@ def test_a_scheduled_backup_in_a_bucket_and_the_key_restore_the_hub(hubs, bucket
     new = serving.Hub(serving.program(), tmp_path / "new")
     source = [f"{bucket}/backups/{last['name']}", credentials, f"--recovery-key={key}"]
     corbel("backup", "verify", *source)
-    corbel("restore", f"--data-dir={new.data}", "--from", *source)
+    corbel("backup", "restore", f"--data-dir={new.data}", "--from", *source)
     hubs.append(new.start())
     assert send(new, "GET", f"/v2/default/app/blobs/{digest}").body == blob

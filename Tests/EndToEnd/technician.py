@@ -156,7 +156,7 @@ class Technician:
         hub.ca.write_bytes(base64.b64decode(server["certificate-authority-data"]))
         self.lab.hub = hub
         # The hub has just restarted, and the browser would not wait until the site has reconnected.
-        self.test.expect("the site issues kubeconfigs", lambda: (bool(hub.corbel("kubeconfig", CLUSTER)), ""))
+        self.test.expect("the site issues kubeconfigs", lambda: (bool(hub.corbel("cluster", "kubeconfig", CLUSTER)), ""))
         self.lab.site = API(self.page.download("Kubeconfig of the cluster", "cluster.kubeconfig"))
 
     def propose(self, release: dict) -> dict:

@@ -40,7 +40,7 @@ def from_nothing(site: Site, firmware: str) -> Recording:
 
         machine.run("echo kept | tee /var/lib/note /opt/note /etc/note")
         for slot, title in [("B", FIRST), ("A", SECOND)]:
-            site.corbel("host", "set-system", host.name, site.system(title), "--timeout", "20m")
+            site.corbel("host", "set-image", host.name, site.system(title), "--timeout", "20m")
             host.assert_committed(slot, title)
             assert machine.run("cat /var/lib/note /opt/note && test ! -e /etc/note") == 2 * "kept\n"
         # kubeadm requires these.

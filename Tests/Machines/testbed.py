@@ -170,7 +170,7 @@ class Host:
         return json.loads(self.site.corbel("get", "edgehosts", self.name, "-o", "json"))
 
     def set_system(self, title: str, validate_timeout: str = "10m"):
-        self.site.corbel("host", "set-system", self.name, title, "--validate-timeout", validate_timeout, "--no-wait")
+        self.site.corbel("host", "set-image", self.name, title, "--validate-timeout", validate_timeout, "--no-wait")
 
     def expect(self, status: str, pattern: str = ""):
         """Waits until the condition UpToDate has this status, and `REASON: MESSAGE` matches. Fails as soon as the

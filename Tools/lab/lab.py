@@ -124,7 +124,7 @@ class Lab:
         """Has the site issue a kubeconfig, as a user would."""
         kubeconfig = self.directory / "site.kubeconfig"
         kubeconfig.unlink(missing_ok=True)
-        self.hub.corbel("kubeconfig", CLUSTER, "--out", kubeconfig)
+        self.hub.corbel("cluster", "kubeconfig", CLUSTER, "--out", kubeconfig)
         self.site = API(kubeconfig)
 
     def nodes(self) -> list[dict]:

@@ -78,7 +78,7 @@ struct EdgeClusterDeletion {
             on: cluster.key, since: cluster.deletionTimestamp,
             unblockedBy:
                 "the link to the site is up and its hosts report their reset; or, if the site is permanently lost, "
-                + "`corbel force-detach \(cluster.name) -n \(cluster.namespace)`"
+                + "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)`"
         )
     }
 

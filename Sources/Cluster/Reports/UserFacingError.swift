@@ -83,7 +83,7 @@ public struct UserFacingError: Error, Hashable {
         case .conflict: "resolve the conflict that the message describes, then repeat the command"
         case .invalid, .badRequest: "correct the fields named in the message, then repeat the command"
         case .serviceUnavailable, .timeout, .tooManyRequests:
-            "repeat the command in a moment, or run `corbel check` for details"
+            "repeat the command in a moment, or run `corbel cluster check` for details"
         case .internalError: "see the log of `corbel serve` for details"
         default: ""
         }

@@ -61,7 +61,7 @@ struct HubArchive: Sendable {
     /// Fills the hub's empty directory from the backup in the inbox, and leaves the definition of its cluster there.
     func restore(with key: RecoveryKey) async throws {
         let arguments = [
-            "restore", "--from=\(inbox.backup)", "--data-dir=\(hub.layout.hub)", "--recovery-key=-",
+            "backup", "restore", "--from=\(inbox.backup)", "--data-dir=\(hub.layout.hub)", "--recovery-key=-",
             "--without-own-cluster", "--output=json",
         ]
         let output = try await hub.corbel(arguments, input: Array(key.text.utf8), timeout: Self.timeout)

@@ -130,7 +130,8 @@ public struct LocalHub: Sendable {
         let path = "\(layout.runtime)/\(effects.random.uuid()).kubeconfig"
         try await files.writeDurably(path, own.encoded, mode: 0o600)
         do {
-            let output = try await corbel(["kubeconfig", name, "--kubeconfig=\(path)"], timeout: .seconds(100))
+            let output = try await corbel(
+                ["cluster", "kubeconfig", name, "--kubeconfig=\(path)"], timeout: .seconds(100))
             try await files.remove(path)
             return String(repairing: output)
         } catch {

@@ -80,7 +80,9 @@ public struct LocalHubLayout: Sendable {
 
     var storeOptions: [String] { ["--store=\(Self.storeAddress)"] + storeCredentials }
 
-    var migration: [String] { ["migrate", "--from=sqlite:\(hub)", "--to=\(Self.storeAddress)"] + storeCredentials }
+    var migration: [String] {
+        ["hub", "migrate", "--from=sqlite:\(hub)", "--to=\(Self.storeAddress)"] + storeCredentials
+    }
 
     private var storeCredentials: [String] {
         ["--store-ca=\(store)/ca.pem", "--store-cert=\(store)/member.pem", "--store-key=\(store)/member.key"]

@@ -133,7 +133,7 @@ public final class LocalManagement: LocalHubControl {
 
     public func recoveryKey() async throws -> String {
         // The hub records that the key is saved. But a hub that does not start is one of the reasons for a restore.
-        if status.isReady { _ = try? await hub.corbel(["system", "recovery-key"], timeout: .seconds(10)) }
+        if status.isReady { _ = try? await hub.corbel(["hub", "recovery-key"], timeout: .seconds(10)) }
         if try await !effects.files.exists(hub.layout.recoveryKey) { try requireOwnHub() }
         return String(repairing: try await effects.files.read(hub.layout.recoveryKey, limit: 4096))
     }
@@ -204,10 +204,10 @@ public final class LocalManagement: LocalHubControl {
 
     public func makeConsoleCode() async throws -> OneTimeCode {
         try requireOwnHub()
-        let output = try await hub.corbel(["console", "--data-dir=\(hub.layout.hub)", "--output=json"])
+        let output = try await hub.corbel(["hub", "setup-code", "--data-dir=\(hub.layout.hub)", "--output=json"])
         let json = try JSONValue(parsing: output)
         guard let text = json["code"]?.stringValue, let expires = Timestamp(rfc3339: json["expires"]?.stringValue ?? "")
-        else { throw StatusError(.internalError, "`corbel console` has printed no code") }
+        else { throw StatusError(.internalError, "`corbel hub setup-code` has printed no code") }
         return OneTimeCode(text: text, expires: expires)
     }
 

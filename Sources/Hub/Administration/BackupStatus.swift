@@ -28,7 +28,7 @@ public struct BackupStatus: NestedObject {
         if let problem = self.problem, !self.destination.isEmpty { return problem }
         guard let time = self.lastBackupTime else { return "the hub has no backup" }
         if now - time > overdueAge { return "a backup is overdue: the last one is from \(time.rfc3339)" }
-        return self.isRecoveryKeySaved ? nil : "nobody has saved the key with `corbel system recovery-key`"
+        return self.isRecoveryKeySaved ? nil : "nobody has saved the key with `corbel hub recovery-key`"
     }
 }
 

@@ -120,7 +120,8 @@ import Testing
         world.agents.dead = ["a", "b", "c"]
         world.deleteCluster()
         world.run(rounds: 3)
-        #expect(world.remedies(of: "SiteLeaving").first?.hasSuffix("`corbel force-detach edge -n site`") == true)
+        #expect(
+            world.remedies(of: "SiteLeaving").first?.hasSuffix("`corbel cluster force-detach edge -n site`") == true)
         forceDetach(&world)
         revoke(["a", "b", "c"], &world)
         world.run(rounds: 5)

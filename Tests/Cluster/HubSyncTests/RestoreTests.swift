@@ -115,7 +115,7 @@ import Testing
         let marked = restored(cluster { $0.json["spec", "profiles"] = [["name": "infra", "version": "1.0.0"]] })
         let outcome = RestoredCluster(marked, in: snapshot([marked, host("a")]), now: Self.time).outcome
         #expect(outcome.waits.map(\.reason) == [.restored])
-        #expect(outcome.waits.first?.unblockedBy.contains("`corbel force-detach edge -n site`") == true)
+        #expect(outcome.waits.first?.unblockedBy.contains("`corbel cluster force-detach edge -n site`") == true)
         #expect(outcome.mutations.count == 1)
         guard case .updateStatus? = outcome.mutations.first else {
             Issue.record("\(outcome.mutations)")

@@ -89,7 +89,7 @@ struct ExplanationTests {
         #expect(offline.summary.contains("1 of 1 hosts were ready; health Unknown"))
         #expect(offline.findings == ["Red: etcd has no quorum"])
         #expect(offline.waits.map(\.message) == ["unreachable: a"])
-        #expect(offline.waits.first?.unblockedBy.contains("`corbel force-detach site -n default`") == true)
+        #expect(offline.waits.first?.unblockedBy.contains("`corbel cluster force-detach site -n default`") == true)
         #expect(offline.json["unreachableAgeSeconds"] == 720)
         let reachable = explanation(["owner": "Site"])
         #expect(!reachable.text.contains("unreachable") && reachable.json["unreachableSince"] == nil)

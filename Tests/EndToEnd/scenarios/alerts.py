@@ -39,8 +39,8 @@ def check_workloads(test: Scenario, receivers: Receivers):
     causes = {"PodStatus": "crasher", "ProfileDrift": "layer web", "ResourceUsage": "% of its"}
     for alert, cause in causes.items():
         expect_delivered(test, receivers, alert, "Firing", cause)
-    shown = test.lab.hub.corbel("alerts")
-    test.check("`corbel alerts` lists them", all(alert in shown for alert in causes), shown)
+    shown = test.lab.hub.corbel("alert", "list")
+    test.check("`corbel alert list` lists them", all(alert in shown for alert in causes), shown)
 
     test.say("all is repaired while the webhook fails, and the hub is killed before it can retry")
     receivers.webhook_status = 503
@@ -82,10 +82,10 @@ def expect_delivered(test: Scenario, receivers: Receivers, name: str, state: str
     def delivered():
         posts = [post for post in receivers.posts if post["name"] == name]
         if not posts or posts[-1]["state"] != state:
-            return False, f"webhook: {[post['state'] for post in posts]}; hub: {test.lab.hub.corbel('alerts')}"
+            return False, f"webhook: {[post['state'] for post in posts]}; hub: {test.lab.hub.corbel('alert', 'list')}"
         last = posts[-1]
         # The cause may have changed since the notification.
-        if cause not in last["message"] + test.lab.hub.corbel("alerts"):
+        if cause not in last["message"] + test.lab.hub.corbel("alert", "list"):
             return False, f"the cause is not '{cause}': {last['message']}"
         if not any(last["id"] in mail["Message-ID"] for mail in receivers.mails()):
             return False, f"no mail: {test.lab.hub.corbel('receiver', 'list')}"

@@ -69,7 +69,7 @@ def expect_managed(test: Scenario, seconds: float = SOON):
         is_current = not field(cluster, "metadata", "annotations", "corbel.dev/restored")
         holds = is_current and field(cluster, "status", "owner") == "Site" and health(cluster) == "Green"
         # The status may be old, but only the site can issue a kubeconfig.
-        return holds and bool(test.lab.hub.corbel("kubeconfig", BRANCH)), first_wait(cluster)
+        return holds and bool(test.lab.hub.corbel("cluster", "kubeconfig", BRANCH)), first_wait(cluster)
 
     test.expect("the other site is green, and responds through the appliance", is_managed, seconds)
 

@@ -17,9 +17,9 @@ def run(test: Scenario):
     stolen.cut_power()
     missing.cut_power()
 
-    refusal = lab.hub.attempt("force-detach", CLUSTER, "--no-wait")
-    checks.check_refused(test, "`corbel force-detach` refuses while a host is reachable", refusal, survivor.name)
-    lab.hub.corbel("force-detach", CLUSTER, "--force", "--timeout", "1m")
+    refusal = lab.hub.attempt("cluster", "force-detach", CLUSTER, "--no-wait")
+    checks.check_refused(test, "`corbel cluster force-detach` refuses while a host is reachable", refusal, survivor.name)
+    lab.hub.corbel("cluster", "force-detach", CLUSTER, "--force", "--timeout", "1m")
     status = lab.cluster()["status"]
     test.check(
         "with --force, the hub owns the cluster again, at the next epoch",

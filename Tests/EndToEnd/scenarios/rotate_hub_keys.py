@@ -18,20 +18,20 @@ def run(test: Scenario):
     absent.cut_power()
 
     def awaited() -> tuple[bool, object]:
-        result = hub.attempt("system", "rotate-keys", "-o", "json")
+        result = hub.attempt("hub", "rotate-keys", "-o", "json")
         names = json.loads(result.stdout).get("awaited") if result.returncode == 0 else result.stderr
         return names == [f"default/{absent.name}"], names
 
-    hub.corbel("system", "rotate-keys", "--start")
+    hub.corbel("hub", "rotate-keys", "--start")
     test.expect("the rotation waits only for the host that is off", awaited)
-    finish = ["system", "rotate-keys", "--finish"]
+    finish = ["hub", "rotate-keys", "--finish"]
     checks.check_refused(test, "it does not finish without that host", hub.attempt(*finish), absent.name)
     finish += ["--abandon", f"default/{absent.name}"]
     checks.check_refused(test, "nor without a backup", hub.attempt(*finish), "no backup has the new keys")
     hub.corbel("backup", "create", "--data-dir", hub.data, "--to", test.lab.directory / "hub.tar.age")
     hub.corbel(*finish)
     test.expect("the hub has another CA", lambda: (hub.ca.read_text() != old_ca, ""))
-    test.expect("the administrator reaches it", lambda: (hub.attempt("system", "status").returncode == 0, ""))
+    test.expect("the administrator reaches it", lambda: (hub.attempt("hub", "status").returncode == 0, ""))
     hub.api = API(hub.kubeconfig)
 
     test.say("the site accepts a revision that the new key has signed")

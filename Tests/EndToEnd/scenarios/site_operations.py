@@ -57,8 +57,8 @@ def collect_bundle(test: Scenario, control: Host, worker: Host):
     lab.site.kubectl("create", "-f", "-", input=json.dumps(event))
 
     archive = lab.directory / "support.tar"
-    result = json.loads(lab.hub.corbel("support-bundle", CLUSTER, "--out", archive, "-o", "json"))
-    test.check("`corbel support-bundle` misses nothing", not result["missing"], result["missing"] or "")
+    result = json.loads(lab.hub.corbel("cluster", "support-bundle", CLUSTER, "--out", archive, "-o", "json"))
+    test.check("`corbel cluster support-bundle` misses nothing", not result["missing"], result["missing"] or "")
     with tarfile.open(archive) as tar:
         files = {item.name.removeprefix("support-bundle/"): tar.extractfile(item).read().decode() for item in tar}
     for path, part in [

@@ -26,7 +26,7 @@ public enum RestoreValidation {
         if cluster.isPaused { return "the cluster is paused; set its spec.paused to false" }
         guard cluster.isRestored else { return nil }
         return "the hub was restored from a backup, and the site has not reported since; if it cannot, run "
-            + "`corbel force-detach \(cluster.name) -n \(cluster.namespace)` first"
+            + "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)` first"
     }
 
     private static func problem(

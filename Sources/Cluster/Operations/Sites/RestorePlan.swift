@@ -53,7 +53,7 @@ public struct RestorePlan: Sendable {
         guard let name else {
             return UserFacingError(
                 "\(cluster.name) has no snapshot that the remaining hosts can get",
-                hint: "\(list); `corbel force-detach` creates the cluster again without its data")
+                hint: "\(list); `corbel cluster force-detach` creates the cluster again without its data")
         }
         guard let found else { return UserFacingError("\(cluster.name) has no snapshot \(name)", hint: list) }
         let reason =

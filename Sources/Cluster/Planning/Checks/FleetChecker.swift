@@ -4,7 +4,7 @@ public import Reports
 public import ResourceClient
 import Revisions
 
-/// Runs the checks of `corbel check` on clusters, hosts and profiles.
+/// Runs the checks of `corbel cluster check` on clusters, hosts and profiles.
 public struct FleetChecker: Sendable {
     private let client: any ResourceClient
     private let now: Timestamp
@@ -92,7 +92,7 @@ public struct FleetChecker: Sendable {
             return [
                 .failure(
                     "profiles exist", "there are none",
-                    hint: "apply your own, or the examples: `corbel apply -f examples/packs -f examples/profiles`")
+                    hint: "`corbel init` creates the profile `starter`")
             ]
         }
         return profiles.map { profile in

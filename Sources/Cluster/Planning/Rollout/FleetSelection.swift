@@ -28,7 +28,7 @@ public struct FleetSelection: Sendable {
         guard !updates.isEmpty else {
             throw UserFacingError(
                 "no update of these clusters awaits approval",
-                hint: "change them first, as with `corbel set-profile`; `corbel plan -n \(namespace)` shows the updates"
+                hint: "change them first, as with `corbel profile set`; `corbel plan -n \(namespace)` shows the updates"
             )
         }
         var preview = FleetRollout.preview(of: updates)

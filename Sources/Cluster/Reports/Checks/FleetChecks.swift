@@ -12,7 +12,7 @@ public enum FleetChecks {
         return .warning(
             name, "there are none \(place)",
             hint: namespace == nil
-                ? "run `corbel apply -f FILE` to create one" : "run `corbel check -A` to check all namespaces")
+                ? "run `corbel apply -f FILE` to create one" : "run `corbel cluster check -A` to check all namespaces")
     }
 
     /// Reports how many hosts are free, and the problems of each host that is not revoked.

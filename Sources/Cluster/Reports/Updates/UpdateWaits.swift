@@ -60,7 +60,8 @@ public struct UpdateWaits: Sendable {
             reason: .notAcknowledged, message: "the latest decision about the update has not taken effect yet",
             on: "\(update.key)", since: nil,
             unblockedBy:
-                "the site receives it: `corbel check \(update.clusterName) -n \(update.namespace)` shows whether it "
+                "the site receives it: `corbel cluster check \(update.clusterName) -n \(update.namespace)` "
+                + "shows whether it "
                 + "is reachable")
     }
 }

@@ -55,7 +55,7 @@ public protocol LocalHubControl: Sendable {
     func makeConsoleCode() async throws -> OneTimeCode
     /// Returns a kubeconfig of the hub that is valid for a day. The hub's audit log names `corbel:local:USER`.
     func hubKubeconfig(for user: String) async throws -> String
-    /// Returns a kubeconfig of ``cluster()``, as `corbel kubeconfig` would with that of the hub.
+    /// Returns a kubeconfig of ``cluster()``, as `corbel cluster kubeconfig` would with that of the hub.
     func clusterKubeconfig(for user: String) async throws -> String
 }
 

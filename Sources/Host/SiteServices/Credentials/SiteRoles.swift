@@ -3,7 +3,7 @@ import CorbelAPI
 import ResourceClient
 import Revisions
 
-/// The permissions at a site of users with a certificate from `corbel kubeconfig`.
+/// The permissions at a site of users with a certificate from `corbel cluster kubeconfig`.
 ///
 /// Viewers lose their access to workloads before a layer puts a sensitive variable outside a Secret. Only an
 /// administrator gives it back, since the value stays in old ReplicaSets, events and logs.

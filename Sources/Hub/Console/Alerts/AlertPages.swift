@@ -25,7 +25,7 @@ enum AlertPages {
             let link = HTML.link(ConsolePath.cluster(log) + "/alerts", log.name)
             return [HTML([link, .detail(TenantName.shortName(log.namespace))])] + cells(of: alert, now: context.now)
         }
-        let note = "Only some of the clusters are included. `corbel alerts -A` lists all."
+        let note = "Only some of the clusters are included. `corbel alert list -A` lists all."
         let warning = logs.count < rowLimit ? HTML() : HTML.notice(note, .warning)
         var page = BasicPage("Alerts", section: .alerts, subtitle: "The alerts that are firing.", tabs: tabs) {
             warning

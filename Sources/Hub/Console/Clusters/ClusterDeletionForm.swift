@@ -38,7 +38,7 @@ enum ClusterDeletionForm {
         if cluster.isSiteUnreachable {
             lines.append(
                 "The site is unreachable, so the deletion waits for it. If the site is gone for good, run "
-                    + "`corbel force-detach \(cluster.name) -n \(cluster.namespace)`.")
+                    + "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)`.")
         }
         return lines
     }

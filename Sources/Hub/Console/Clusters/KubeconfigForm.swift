@@ -9,7 +9,7 @@ import ResourceClient
 import WebUI
 import YAML
 
-/// Downloads a kubeconfig, as `corbel kubeconfig` does. Its private key exists only in the response.
+/// Downloads a kubeconfig, as `corbel cluster kubeconfig` does. Its private key exists only in the response.
 enum KubeconfigForm {
     private typealias Role = CertificateSigningRequest.SiteRole
 

@@ -3,7 +3,7 @@ import Diagnostics
 import HTML
 import WebUI
 
-/// Collects and downloads a support bundle, as `corbel support-bundle` does.
+/// Collects and downloads a support bundle, as `corbel cluster support-bundle` does.
 enum SupportBundlePage {
     private static let segment = "support-bundle"
     private static let contents =

@@ -58,7 +58,7 @@ enum ProfileRoutes {
         return ProfileDraft(profile: profile)
     }
 
-    /// Downloads the profile; with `?packs=yes`, as `corbel export` prints it.
+    /// Downloads the profile; with `?packs=yes`, as `corbel profile export` prints it.
     private static func export(_ context: PageContext) async throws -> Outcome {
         let profile = try await context.read(ClusterProfile.self)
         var text = profile.json.portable.yamlText

@@ -14,7 +14,7 @@ struct SetupPage: Page {
         "Choose the password of `\(User.administratorName)`, who may do everything on this hub. "
         + "This also replaces a lost password."
     private static let codeHint =
-        "`corbel serve` prints it. For a new one, run `corbel console --data-dir DIR` on the hub's machine."
+        "`corbel serve` prints it. For a new one, run `corbel hub setup-code --data-dir DIR` on the hub's machine."
 
     var content: HTML {
         HTML.paragraph(Self.introduction)

@@ -42,7 +42,7 @@ struct BackupsPage: Page {
         } else {
             HTML.table(backups.backups, id: \.name, empty: empty, columns: columns)
         }
-        HTML.card("Policy", subtitle: "To restore a backup, stop the hub and run `corbel restore`.") {
+        HTML.card("Policy", subtitle: "To restore a backup, stop the hub and run `corbel backup restore`.") {
             HTML.facts {
                 HTML.fact("Schedule", backups.policy.summary)
                 HTML.fact("Destination", backups.destination.isEmpty ? "none" : backups.destination)

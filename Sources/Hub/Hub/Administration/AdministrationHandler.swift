@@ -85,13 +85,13 @@ struct AdministrationHandler: RequestHandler {
         let now = inspector.directory.time.now
         for (name, ca) in [("CA", keys.keys.ca), ("host CA", keys.keys.hostCA)]
         where ca.info.validity.notAfter <= now + .seconds(365 * 86_400) {
-            let remedy = name == "CA" ? "run `corbel system rotate-keys`" : "move the clusters to a new hub"
+            let remedy = name == "CA" ? "run `corbel hub rotate-keys`" : "move the clusters to a new hub"
             status.warnings[name] = "expires at \(ca.info.validity.notAfter.rfc3339): \(remedy)"
         }
         if keys.keys.nextCA != nil {
             status.warnings["keys"] =
                 "a rotation is not finished; if this hub was restored after it had finished, no host trusts it until "
-                + "you run `corbel system rotate-keys --finish` again"
+                + "you run `corbel hub rotate-keys --finish` again"
         }
         status.warnings["backups"] = try await backups.status().warning(at: now)
         return status

@@ -43,7 +43,7 @@ struct HubListener: Sendable {
         guard let port = await ports.first(where: { _ in true }) else { return }
         let identity = hub.identity
         let url = "https://\(SocketEndpoint(host: try await reachableHost(), port: port))"
-        // A hub whose disk is full still starts, and `corbel console` can print a code later.
+        // A hub whose disk is full still starts, and `corbel hub setup-code` can print a code later.
         let setupCode = try? await hub.access.identities.setupCodeIfNeeded()
         // An error here is fatal: without the kubeconfig, the administrator cannot reach the hub.
         try await identity.writeKubeconfig(server: url)

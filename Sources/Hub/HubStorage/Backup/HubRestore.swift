@@ -191,7 +191,7 @@ extension DataDirectory {
         for name in [HubRestore.staging, HubRestore.finished] where try await files.exists("\(path)/\(name)") {
             throw StatusError(
                 .invalid,
-                "a restore into \(path) failed or was interrupted: run `corbel restore` again, "
+                "a restore into \(path) failed or was interrupted: run `corbel backup restore` again, "
                     + "or remove \(path) to start over")
         }
     }

@@ -58,7 +58,7 @@ public struct HubRecord: Sendable, Hashable {
             throw StatusError(
                 .conflict,
                 "a migration from \(source) into \(store) was interrupted or is still running: run the same `corbel "
-                    + "migrate` again")
+                    + "hub migrate` again")
         case .moved(let target):
             throw StatusError(
                 .conflict, "the objects in \(store) were moved to \(target): serve from there instead")

@@ -45,7 +45,7 @@ public struct SharedStore: Sendable {
         if try await directory.files.entry(at: directory.storePath)?.size ?? 0 > 0 {
             throw StatusError(
                 .conflict,
-                "\(directory.path) contains a store of its own, and \(name) is empty: run `corbel migrate --from "
+                "\(directory.path) contains a store of its own, and \(name) is empty: run `corbel hub migrate --from "
                     + "sqlite:\(directory.path) --to \(name)` to move it")
         }
         if try await directory.hasServed() {

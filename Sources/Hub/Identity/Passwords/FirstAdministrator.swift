@@ -68,7 +68,7 @@ struct FirstAdministrator: Sendable {
     func setUp(code: String, password: String) async throws -> User {
         let refusal = StatusError(
             .unauthorized,
-            "the code is wrong, has expired or has been used; `corbel console --data-dir DIR` prints a new one")
+            "the code is wrong, has expired or has been used; `corbel hub setup-code --data-dir DIR` prints a new one")
         try Passwords.validate(password)
         guard let record = try await codes.find(Self.digest(of: code)), !isExpired(record) else { throw refusal }
         let hash = try await passwords.hash(new: password)
