@@ -56,8 +56,9 @@ def test_the_profile_editor_shows_an_error_at_its_line(console, fleet):
 def test_a_form_that_conflicts_with_another_user_keeps_what_was_typed(console, fleet):
     path = f"{OBJECTS}/edgehosts/depot-4"
     console.click("Hosts")
-    console.submit({"Search names, clusters, addresses": "depot-4"}, "depot-4")
-    console.click("Edit labels")
+    with console.next_page():
+        console.fill({"Search names, clusters, addresses": "depot-4"})
+    console.click("depot-4", "Edit labels")
     console.fill({"Labels": "shelf=top\nowner=me"})
     fleet.call("PATCH", path, {"metadata": {"labels": {"shelf": "bottom"}}})
     console.click("Save")

@@ -71,6 +71,8 @@
       if (!signal.aborted) showStatus("The hub is unreachable, so the list is not filtered.")
     }
   }
+  // A late result would change the address while the browser follows a link.
+  addEventListener("beforeunload", () => filtering?.abort())
   on("input", "form.filters", filter)
   on("submit", "form.filters", (form, event) => {
     event.preventDefault()
