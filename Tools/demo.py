@@ -35,7 +35,7 @@ class Demo:
         self.prometheus_port = PortForward(9090)
         self.checklist = Checklist([
             f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
-            f"Build the system images {FIRST_VERSION} and {NEXT_VERSION}",
+            f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
             "Start the hub",
             f"Boot and register {HOSTS} hosts",
             "Create the cluster on the first host",

@@ -84,7 +84,7 @@ groups:
           unless max without (instance) (max_over_time(corbel_image_quarantined[1d] offset 1d))
         labels: {severity: warning}
         annotations:
-          summary: A system image is quarantined in {{ $labels.namespace }}.
+          summary: An OS image is quarantined in {{ $labels.namespace }}.
           command: corbel get quarantine {{ $labels.quarantine }} -n {{ $labels.namespace }}
 
       - alert: CorbelUpdatePendingApproval

@@ -206,7 +206,7 @@ class Shop:
         return {"health": {"level": level, "reasons": findings}, "healthChecks": checks}
 
     def roll_out(self):
-        """Approves the update, and reports that one host is done, one validates its new system, and one is prepared."""
+        """Approves the update, and reports that one host is done, one validates its new OS image, and one is prepared."""
         path, elapsed = f"{self.objects}/clusterupdates/{self.update}", 450
         self.awaited(path, "spec", "forecast")
         approval = {"approved": True, "revision": self.update, "skipRehearsal": True}

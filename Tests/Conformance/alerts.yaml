@@ -91,7 +91,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: n, quarantine: q}
             exp_annotations:
-              summary: A system image is quarantined in n.
+              summary: An OS image is quarantined in n.
               command: corbel get quarantine q -n n
       - {alertname: CorbelImageQuarantined, eval_time: 25h}
       - {alertname: CorbelUpdatePendingApproval, eval_time: 7d}

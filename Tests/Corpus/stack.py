@@ -47,7 +47,7 @@ def push(reference: dict, directory: Path, project: Project):
 
 
 def prepare(cluster: dict, directory: Path, project: Project):
-    """Stores all that the cluster needs, with a small file in place of the system and Kubernetes images."""
+    """Stores all that the cluster needs, with a small file in place of the OS and Kubernetes images."""
     names = [profile["name"] for profile in cluster["spec"]["profiles"]]
     profiles = [profile for profile in read("profiles/*.yaml") if profile["metadata"]["name"] in names]
     packs = [item for item in read("packs/*.yaml") if item["kind"] == "Pack"]

@@ -142,7 +142,7 @@ def expect_prepared(test: Scenario, update: dict, hosts: list[Host]):
         phases = host_phases(test.current(update))
         return all(phases.get(host.name) in ["Prepared", "Draining"] for host in hosts), phases
 
-    test.expect("every host has written the new system to its other slot", prepared)
+    test.expect("every host has written the new OS image to its other slot", prepared)
 
 
 def expect_rolled_back(test: Scenario, update: dict, digest: str, boots: str = "ABA") -> Host:
@@ -154,7 +154,7 @@ def expect_rolled_back(test: Scenario, update: dict, digest: str, boots: str = "
     reverted = [entry for entry in entries if entry["phase"] == "Reverted" and entry.get("cause") == "Host"]
     test.require("one host has rolled back, by a fault of its own", len(reverted) == 1, reverted or entries)
     host = test.lab.hosts[reverted[0]["name"]]
-    test.check(f"{host.name} has booted the new system once, then the previous one", slots(host) == boots, slots(host))
+    test.check(f"{host.name} has booted the new OS image once, then the previous one", slots(host) == boots, slots(host))
     expect_rejoined(test, [host])
     marks = failed_images(test)
     test.check(f"only {host.name} has marked the system as failed", marks == {host.name: [f"sha256:{digest}"]}, marks)

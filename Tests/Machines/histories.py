@@ -50,7 +50,7 @@ def from_nothing(site: Site, firmware: str) -> Recording:
 
 
 def without_network(site: Site) -> Recording:
-    """The agent of a new system that finds no network card rolls it back."""
+    """The agent of a new OS image that finds no network card rolls it back."""
     with site.host("no-network") as host:
         recording = _record(host)
         host.start()

@@ -1,4 +1,4 @@
-"""The signed system images of the tests, which `corbel image build` makes of the recipe `machines`."""
+"""The signed OS images of the tests, which `corbel image build` makes of the recipe `machines`."""
 
 import json
 import os

@@ -40,7 +40,7 @@ def test_arm64_falls_back(tmp_path):
     disk = tmp_path / "disk.raw"
     # GRUB for ARM64 is not installed, which would add an architecture to this machine's packages.
     run("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /usr/lib/grub; exec "$@"', debian / "grub",
-        CORBEL, "image", "disk", "--system", good, "--user-data", "-", "--size", 2, "--out", disk,
+        CORBEL, "image", "disk", "--os-image", good, "--user-data", "-", "--size", 2, "--out", disk,
         input="install: {system: {size: 64}}")
     start_trial(disk, bad)
 
@@ -67,7 +67,7 @@ def download(directory: Path):
 
 
 def systems(debian: Path, directory: Path) -> tuple[Path, Path]:
-    """Returns a system image, and a file system whose kernel finds nothing to run. Neither is compressed, since GRUB
+    """Returns an OS image, and a file system whose kernel finds nothing to run. Neither is compressed, since GRUB
     unpacks slowly in an emulator."""
     boot, good, bad = directory / "tree/boot", directory / "good.img", directory / "bad.img"
     boot.mkdir(parents=True)

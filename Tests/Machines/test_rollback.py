@@ -1,4 +1,4 @@
-"""A host returns to its good slot from a new system that fails, and its condition says why."""
+"""A host returns to its good slot from a new OS image that fails, and its condition says why."""
 
 import math
 import shutil
@@ -21,9 +21,9 @@ FAULTS = {
                      "BootFailed: .*its agent did not run"),
     # TCP by its number, since there is no /etc/protocols. networkd removes other rules than the kernel's.
     "no-hub": (f"ip rule add to {HUB_ADDRESS} ipproto 6 protocol kernel prohibit", "2m", "ABA",
-               "HubUnreachable: .*the previous system reached the hub before and after"),
+               "HubUnreachable: .*the previous OS image reached the hub before and after"),
 }
-# Longer than the time in which the previous system has to reach the hub for the new one to be blamed.
+# Longer than the time in which the previous OS image has to reach the hub for the new one to be blamed.
 OUTAGE_SECONDS = 120
 
 
@@ -66,9 +66,9 @@ def test_hub_outage(site):
         machine = host.machine
         host.start()
         host.set_system(site.system(FIRST), validate_timeout="3m")
-        machine.wait("the new system starts", lambda: machine.slots() == "AB")
+        machine.wait("the new OS image starts", lambda: machine.slots() == "AB")
         host.link.byte_limit = 0
-        machine.wait("the previous system is back", lambda: machine.agent_starts().endswith("BA"))
+        machine.wait("the previous OS image is back", lambda: machine.agent_starts().endswith("BA"))
         time.sleep(OUTAGE_SECONDS)
         host.link.byte_limit = math.inf
         host.expect("True")

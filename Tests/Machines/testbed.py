@@ -140,7 +140,7 @@ class Site:
         if is_signed:
             system, options = images.SIGNED_FIRST, [*options, "--secure-boot-keys", self.images.secure_boot_keys]
             user_data["install"]["encrypted_partitions"] = ["CORBEL_DATA"]
-        self.corbel("image", command, "--system", self.images.file(system), "--user-data", "-",
+        self.corbel("image", command, "--os-image", self.images.file(system), "--user-data", "-",
                     "--out", self.directory / name, *options, input=json.dumps(user_data))
         return self.directory / name
 

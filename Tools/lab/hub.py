@@ -65,7 +65,7 @@ class Hub:
         self.corbel("apply", "--no-wait", "-f", "-", input=documents(objects))
 
     def publish(self, image: Image):
-        """Makes a system or Kubernetes available to clusters, as docs/how-to/build-a-system.md describes."""
+        """Makes an OS or Kubernetes available to clusters, as docs/how-to/build-an-os-image.md describes."""
         self.corbel("image", "push", image.image)
         self.corbel("apply", "-f", image.pack)
 

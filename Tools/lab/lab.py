@@ -52,7 +52,7 @@ class Lab:
         shutil.rmtree(self.hub.data / "registry", ignore_errors=True)
 
     def start_hub(self, kubernetes: systems.Kubernetes | None = None):
-        """Starts a new hub with the first system and Kubernetes, the lab's packs and its profile."""
+        """Starts a new hub with the first OS image and Kubernetes, the lab's packs and its profile."""
         self.hub.start()
         self.hub.publish(systems.system(FIRST_VERSION))
         self.hub.publish(kubernetes or systems.kubernetes())
@@ -62,7 +62,7 @@ class Lab:
 
     def add_host(self, system: systems.System | None = None, token: str | None = None,
                  user_data: dict | None = None, trusted_key: Path | None = None) -> Host:
-        """Switches on a new host, by default with the first system and a new token. It registers by itself.
+        """Switches on a new host, by default with the first OS image and a new token. It registers by itself.
 
         With `user_data`, it configures itself from that instead, as after an installation."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)

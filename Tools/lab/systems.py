@@ -1,4 +1,4 @@
-"""Builds the system images and the Kubernetes images of the lab's hosts with `corbel image`, and caches them."""
+"""Builds the OS images and the Kubernetes images of the lab's hosts with `corbel image`, and caches them."""
 
 import functools
 import json

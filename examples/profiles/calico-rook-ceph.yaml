@@ -5,7 +5,7 @@ kind: ClusterProfile
 metadata:
   name: calico-rook-ceph
 spec:
-  description: Your system image, Kubernetes by kubeadm, Calico and Rook Ceph.
+  description: Your OS image, Kubernetes by kubeadm, Calico and Rook Ceph.
   type: full
   version: 1.0.0
   layers:

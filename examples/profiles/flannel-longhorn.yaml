@@ -4,7 +4,7 @@ kind: ClusterProfile
 metadata:
   name: flannel-longhorn
 spec:
-  description: Your system image, Kubernetes by kubeadm, Flannel and Longhorn.
+  description: Your OS image, Kubernetes by kubeadm, Flannel and Longhorn.
   type: infra
   version: 1.0.0
   variables:

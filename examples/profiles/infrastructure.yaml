@@ -4,7 +4,7 @@ kind: ClusterProfile
 metadata:
   name: infrastructure
 spec:
-  description: Your system image, Kubernetes by kubeadm, Cilium and Portworx.
+  description: Your OS image, Kubernetes by kubeadm, Cilium and Portworx.
   type: infra
   version: 1.0.0
   variables:

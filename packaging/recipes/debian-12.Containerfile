@@ -1,4 +1,4 @@
-# Debian 12 for the hosts of a cluster. See docs/how-to/build-a-system.md.
+# Debian 12 for the hosts of a cluster. See docs/how-to/build-an-os-image.md.
 ARG BASE=docker.io/library/debian:bookworm-slim
 FROM $BASE
 ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine|kernel|headers"

@@ -1,4 +1,4 @@
-# openSUSE Leap for the hosts of a cluster. See docs/how-to/build-a-system.md.
+# openSUSE Leap for the hosts of a cluster. See docs/how-to/build-an-os-image.md.
 FROM registry.opensuse.org/opensuse/leap:16.0
 RUN zypper --non-interactive install --no-recommends \
         systemd systemd-networkd systemd-resolved udev dbus-broker kmod util-linux e2fsprogs dosfstools shadow \

@@ -1,4 +1,4 @@
-# Ubuntu 24.04 for the hosts of a cluster. See docs/how-to/build-a-system.md.
+# Ubuntu 24.04 for the hosts of a cluster. See docs/how-to/build-an-os-image.md.
 FROM docker.io/library/ubuntu:24.04
 ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine"
 COPY debian-packages /usr/share/corbel/

@@ -10,7 +10,7 @@ extension ImageQuarantine {
     /// Which image is quarantined, and why.
     public var message: String {
         let title = self.image.prefix { $0 != "@" }
-        return "the system image \(title) is quarantined: \(self.reason)"
+        return "the OS image \(title) is quarantined: \(self.reason)"
     }
 
     /// What a user can do about it.
@@ -18,12 +18,12 @@ extension ImageQuarantine {
 }
 
 extension ClusterUpdate {
-    /// The hosts on which the update installs the system image of its target revision.
+    /// The hosts on which the update installs the OS image of its target revision.
     public var repavedHosts: [String] { self.plan.hosts.filter { $0.impact == .repave }.map { $0.name } }
 }
 
 extension Snapshot {
-    /// Returns the quarantine of the system image that an update installs; `nil` if there is none.
+    /// Returns the quarantine of the OS image that an update installs; `nil` if there is none.
     public func quarantine(of update: ClusterUpdate) -> ImageQuarantine? {
         let all = list(ImageQuarantine.self, namespace: update.namespace).filter { !$0.isReleased }
         guard !all.isEmpty, !update.repavedHosts.isEmpty,

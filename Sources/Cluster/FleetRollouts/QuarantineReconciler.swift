@@ -3,7 +3,7 @@ public import ControlLoop
 public import CorbelAPI
 import Reports
 
-/// Quarantines a system image from which several hosts of a project have rolled back, and keeps the approved updates
+/// Quarantines an OS image from which several hosts of a project have rolled back, and keeps the approved updates
 /// that install it paused until it is released. It reads nothing of other projects.
 public struct QuarantineReconciler: Reconciler {
     private typealias Rollback = (host: String, image: String, reporter: ObjectKey)

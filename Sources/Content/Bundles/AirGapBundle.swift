@@ -136,7 +136,7 @@ public struct AirGapBundle: Sendable {
     ///
     /// - Parameters:
     ///   - mirror: Receives the container images.
-    ///   - repository: Receives the files of system images and Kubernetes images, without manifests.
+    ///   - repository: Receives the files of OS images and Kubernetes images, without manifests.
     ///   - progress: Receives the name of each image before it is copied.
     public func copyImages(
         to mirror: ImageMirror, imageFilesTo repository: Repository, progress: (ImageReference) -> Void

@@ -2,7 +2,7 @@ import APICore
 import OCI
 
 extension ContentSource {
-    /// Returns the size of a system image or a Kubernetes image in bytes; `nil` if the project does not have it, or if
+    /// Returns the size of an OS image or a Kubernetes image in bytes; `nil` if the project does not have it, or if
     /// the reference has no digest.
     public func size(ofImage reference: String, in project: String) async throws -> Int64? {
         guard let digest = ImageDigest.of(reference: reference).flatMap({ Digest($0) }) else { return nil }

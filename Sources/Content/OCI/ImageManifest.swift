@@ -13,7 +13,7 @@ public struct ImageManifest: Sendable, Hashable {
     /// The manifests of an index.
     public let manifests: [Descriptor]
 
-    /// Whether this is a system image or a Kubernetes image, whose only layer is the file.
+    /// Whether this is an OS image or a Kubernetes image, whose only layer is the file.
     public var isImageFile: Bool { [.systemImage, .kubernetesImage].contains(descriptor.artifactType) }
     /// The manifest that this one describes, as a signature does.
     public let subject: Descriptor?

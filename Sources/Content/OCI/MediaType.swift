@@ -18,7 +18,7 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
     public static let helmConfiguration = MediaType("application/vnd.cncf.helm.config.v1+json")
     public static let helmChart = MediaType("application/vnd.cncf.helm.chart.content.v1.tar+gzip")
 
-    /// A system image. It is the type of the artifact and of its only layer, which is written to a slot.
+    /// An OS image. It is the type of the artifact and of its only layer, which is written to a slot.
     public static let systemImage = MediaType("application/vnd.corbel.system.v1")
     /// A Kubernetes image. It is the type of the artifact and of its only layer, which hosts mount.
     public static let kubernetesImage = MediaType("application/vnd.corbel.kubernetes.v1")

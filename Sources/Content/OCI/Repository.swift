@@ -14,7 +14,7 @@ public struct Repository: Sendable, Hashable, Comparable, LosslessStringConverti
     private init(valid text: String) { description = text }
 
     /// The repository through which a project's blobs are read and written without a manifest: the content of
-    /// revisions, charts and system images.
+    /// revisions, charts and OS images.
     ///
     /// - Parameter project: The name of a namespace.
     public static func content(of project: String) -> Repository { Repository(valid: "\(project)/content") }

@@ -12,7 +12,7 @@ public import Logging
 /// As in yip, the `.before` steps of all documents run first, and their `.after` steps last. The first step that fails
 /// and is not optional ends the stage with a ``HostFailure`` that names the document, the stage and the step.
 public struct HostStages: Sendable {
-    /// The directory with the digest of each document whose cloud-init keys this system has applied. A new system
+    /// The directory with the digest of each document whose cloud-init keys this system has applied. A new OS image
     /// starts without it.
     static let appliedDirectory = "/etc/corbel/applied"
     /// The stages that ``runAsStarted(_:)`` accepts: those that run without the agent.

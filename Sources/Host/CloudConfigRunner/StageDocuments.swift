@@ -3,7 +3,7 @@ public import CorbelAPI
 
 /// The stages that a host gets from its cluster, and the paths that it mounts before they run.
 public struct StageDocuments: Sendable, Hashable {
-    /// The `stages` of the profile: those of the operating-system layer, followed by those of the Kubernetes layer.
+    /// The `stages` of the profile: those of the OS layer, followed by those of the Kubernetes layer.
     public var profile: JSONValue?
     /// The cluster's user data.
     var userData: JSONValue?

@@ -5,7 +5,7 @@ public import Logging
 import OCI
 public import Registry
 
-/// The host's copy of system images, layer content and container images, and the only way by which they reach it.
+/// The host's copy of OS images, layer content and container images, and the only way by which they reach it.
 ///
 /// All requests for an item share one download, which outlives a request that times out.
 public actor ContentCache {

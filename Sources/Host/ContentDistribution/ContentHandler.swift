@@ -18,7 +18,7 @@ struct ContentHandler: RequestHandler {
     static let onlyIfCached = "only-if-cached"
     /// How long a peer waits for a download or for its next chunk. It is less than the peer's timeout.
     private static let longestWait = Duration.seconds(20)
-    /// The bytes per second at which all peers together receive system images: 400 Mbit/s. That leaves most of a
+    /// The bytes per second at which all peers together receive OS images: 400 Mbit/s. That leaves most of a
     /// gigabit link, and of the disk at both ends, to the datastore.
     private static let systemRate = 50_000_000.0
 

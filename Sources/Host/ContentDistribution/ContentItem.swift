@@ -22,7 +22,7 @@ public enum ContentItem: Sendable, Hashable, CustomStringConvertible {
         self = .image(repository, image.manifest)
     }
 
-    /// Creates the item of a system image or a Kubernetes image, which share an area; `nil` if the digest is invalid.
+    /// Creates the item of an OS image or a Kubernetes image, which share an area; `nil` if the digest is invalid.
     init?(hostImage digest: String) {
         guard let digest = Digest(digest) else { return nil }
         self = .blob(digest, .systems)
@@ -45,7 +45,7 @@ public enum ContentItem: Sendable, Hashable, CustomStringConvertible {
         case .image(_, .tag(let tag)): "the image \(name):\(tag)"
         case .image(_, .digest(let digest)): "the image \(name)@\(digest)"
         case .blob(let digest, .images): "the image layer \(digest)"
-        case .blob(let digest, .systems): "the system image \(digest)"
+        case .blob(let digest, .systems): "the OS image \(digest)"
         case .blob(let digest, .layers): "the layer content \(digest)"
         }
     }

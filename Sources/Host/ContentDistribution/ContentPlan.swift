@@ -2,7 +2,7 @@
 public struct ContentPlan: Sendable, Hashable {
     /// Items that are fetched together.
     struct Step: Sendable, Hashable {
-        /// The revision that the host reports once it has the items; `nil` for a system image or a Kubernetes image.
+        /// The revision that the host reports once it has the items; `nil` for an OS image or a Kubernetes image.
         /// Each host fetches those in its own task, so no update has to wait for them.
         var revision: String?
         var items: [ContentItem]
@@ -12,7 +12,7 @@ public struct ContentPlan: Sendable, Hashable {
 
     var needed: [SiteContent.Revision] = []
     var previous: [SiteContent.Revision] = []
-    /// The system image that the host's task downloads.
+    /// The OS image that the host's task downloads.
     var ownSystem: ContentItem?
     /// The Kubernetes images that the host runs and that its task downloads. They take no additional space.
     var ownKubernetes: [ContentItem] = []

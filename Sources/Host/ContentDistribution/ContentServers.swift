@@ -12,7 +12,7 @@ public import SiteServices
 /// The two servers of a host's cache: one for its containerd, and on a control-plane host, one for the site's other
 /// hosts. The latter also has the ``HostCertificateIssuer``.
 public struct ContentServers: Sendable {
-    /// The port for containerd, on loopback. The system image names it in `hosts.toml`.
+    /// The port for containerd, on loopback. The OS image names it in `hosts.toml`.
     static let mirrorPort = 7445
 
     let address: String

@@ -38,8 +38,8 @@ struct SnapshotTools: Sendable {
         } catch let error as EffectError where error.code == .notFound {
             throw HostFailure(
                 .invalid,
-                "this host has no \(program); add it to the Kubernetes image, or to the system if that contains "
-                    + "Kubernetes (docs/how-to/build-a-system.md)")
+                "this host has no \(program); add it to the Kubernetes image, or to the OS image if that contains "
+                    + "Kubernetes (docs/how-to/build-an-os-image.md)")
         }
         let name = ([program] + arguments.prefix(2).filter { !$0.hasPrefix("-") }).joined(separator: " ")
         guard result.isSuccess else { throw HostFailure(.commandFailed, "\(name): \(result.failureReason)") }

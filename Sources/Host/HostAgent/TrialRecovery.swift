@@ -33,7 +33,7 @@ public struct TrialRecovery: Sendable {
             uptime: effects.time.uptime, booted: booted,
             bootBlocks: blocks, journal: try? await record.journal())
         guard failure.restartsMachine else { return }
-        logger.error("rebooting: the agent cannot start, and the system is on trial")
+        logger.error("rebooting: the agent cannot start, and the OS image is on trial")
         do {
             try await effects.power.reboot()
         } catch {

@@ -52,7 +52,7 @@ public struct DiskLayout: Sendable, Hashable {
         guard needed > slotSize else { return }
         throw EffectError(
             .noSpace,
-            "install.system.size is \(slotSize >> 20) MiB, but the system needs \(needed / mebibyte + 1), and later "
+            "install.system.size is \(slotSize >> 20) MiB, but the OS image needs \(needed / mebibyte + 1), and later "
                 + "systems may need more")
     }
 }

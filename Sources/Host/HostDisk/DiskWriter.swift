@@ -52,7 +52,7 @@ public struct DiskWriter: Sendable {
         try await withDevice { device in
             let rest = Array(bootArea.bytes.dropFirst(DiskLayout.sectorSize))
             try await device.write(rest, at: Int64(DiskLayout.sectorSize))
-            try await forEachChunk("copying the system", progress) { offset, count in
+            try await forEachChunk("copying the OS image", progress) { offset, count in
                 let chunk = try await files.read(content.systemPath, at: offset, count: count)
                 try await device.write(chunk, at: layout.slotA.lowerBound + offset)
             }
@@ -82,7 +82,7 @@ public struct DiskWriter: Sendable {
         let written = try await device.read(at: Int64(DiskLayout.sectorSize), count: bootArea.count)
         guard hash.prefixed == content.system.digest,
             SHA256Digest.prefixed(of: written) == SHA256Digest.prefixed(of: bootArea)
-        else { throw EffectError(.corrupt, "the copy of the system on \(path) differs from the original") }
+        else { throw EffectError(.corrupt, "the copy of the OS image on \(path) differs from the original") }
     }
 
     /// Calls `body` with the offset and the size of each chunk of the system, and reports every tenth of it.

@@ -25,7 +25,7 @@ struct HubArchive: Sendable {
         try await create(["--to=\(directory)", "--keep=1"], role: role)
     }
 
-    /// Creates the one backup from before a system image. A resumed upgrade writes the image again, and by then that
+    /// Creates the one backup from before an OS image. A resumed upgrade writes the image again, and by then that
     /// image may have damaged the store.
     func create(beforeUpgradeTo digest: String) async throws {
         let path = "\(directory)/\(Self.upgradePrefix)\(digest.trimmingPrefix("sha256:").prefix(12))\(Self.suffix)"

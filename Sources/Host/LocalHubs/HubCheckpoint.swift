@@ -4,7 +4,7 @@ import HostStateMachine
 import HostStorage
 import HubSync
 
-/// A copy of the hub's data from before a new system has first run it, which the previous system puts back after a
+/// A copy of the hub's data from before a new OS image has first run it, which the previous OS image puts back after a
 /// rollback (`docs/decisions/appliance.md`). Every step can be interrupted and repeated.
 ///
 ///     VERSION, pki/   of the hub's data directory

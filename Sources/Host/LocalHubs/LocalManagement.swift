@@ -12,7 +12,7 @@ import ResourceClient
 public final class LocalManagement: LocalHubControl {
     private static let interval = Duration.seconds(5)
     private static let importAttempts = 3
-    static let missingHub = "this system has no hub: build it with `corbel image build --hub`"
+    static let missingHub = "this OS image has no hub: build it with `corbel image build --hub`"
 
     public let follower: PlacementController
     private let hub: LocalHub

@@ -15,7 +15,7 @@ enum SharedFields {
         EdgeCluster.groupKind: below(
             "spec", "profiles.name profiles.version pools paused airGapped network update certificates health")
             + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient"),
-        EdgeHost.groupKind: below("spec", "approved consumerRef maintenance system revoked"),
+        EdgeHost.groupKind: below("spec", "approved consumerRef maintenance os revoked"),
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")
             + below("spec.os", "pack version image") + below("spec.layers", "profile layer pack version images"),
         ClusterUpdate.groupKind: below("spec", "clusterName fromRevision toRevision approval paused aborted")

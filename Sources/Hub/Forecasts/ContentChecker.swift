@@ -57,7 +57,7 @@ public struct ContentChecker: Sendable {
         return findings
     }
 
-    /// Returns the finding for a plan with a new, quarantined system image. A forecast would keep it after the release.
+    /// Returns the finding for a plan with a new, quarantined OS image. A forecast would keep it after the release.
     public func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> Finding? {
         guard let quarantine = try await client.quarantine(of: target.systemImages, in: cluster.namespace) else {
             return nil

@@ -60,7 +60,7 @@ public struct OutdatedForecasts: Sendable {
         return try await checker.missingImages(of: target, from: checker.running(in: cluster)).isEmpty
     }
 
-    /// Whether the registry has the system image and the Kubernetes image that the forecast has found missing.
+    /// Whether the registry has the OS image and the Kubernetes image that the forecast has found missing.
     private func hasHostImages(of update: ClusterUpdate) async throws -> Bool {
         let project = update.namespace
         guard let target = try await client.find(ClusterRevision.self, namespace: project, name: update.toRevision)

@@ -185,12 +185,12 @@ import Testing
         #expect(level { $0.site.put(pod) }.level == "Green")
     }
 
-    @Test("A host that has fallen back to its previous system after an update is reported")
+    @Test("A host that has fallen back to its previous OS image after an update is reported")
     func reportsSystemRollback() {
         let health = level { world in
             world.site.change(HostMachine.self, "edge-b") { $0.running?.osDigest = "the one before" }
         }
-        #expect(health.level == "Yellow" && health.reasons == ["SystemRolledBack"])
+        #expect(health.level == "Yellow" && health.reasons == ["OSImageRolledBack"])
     }
 
     @Test("A stage that has failed on a host is reported")

@@ -58,7 +58,7 @@ import Testing
         world.run { $0.hostPhases["b"] == "Done" }
         world.site.change(HostMachine.self, "edge-b") { $0.running?.osDigest = "the one before" }
         world.run { $0.update?.phase == .halted }
-        #expect(world.update?.condition(.halted)?.message.contains("b runs its previous system again") == true)
+        #expect(world.update?.condition(.halted)?.message.contains("b runs its previous OS image again") == true)
         let name = world.update?.name ?? ""
         world.hub.change(ClusterUpdate.self, name) { $0.annotations[Annotation.retry] = "2" }
         world.run(rounds: 120) { $0.update?.phase == .completed }

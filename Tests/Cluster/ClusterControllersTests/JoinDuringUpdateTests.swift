@@ -56,7 +56,7 @@ import Testing
         #expect(world.update?.phase == .progressing)
     }
 
-    /// Returns a cluster whose update was aborted at the last host, so that all hosts run the new system under the
+    /// Returns a cluster whose update was aborted at the last host, so that all hosts run the new OS image under the
     /// old revision. A change of workloads awaits approval.
     private func abortedAtTheLastHost() -> TestWorld {
         var world = TestWorld.running()

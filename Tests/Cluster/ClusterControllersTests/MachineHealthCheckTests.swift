@@ -63,7 +63,7 @@ import Testing
         Host("rebooting for an update", isReplaced: false) {
             ($0.unreachable, $0.task, $0.taskChanged) = (7, .repave, 8)
         },
-        Host("unhealthy on its new system", isReplaced: false) {
+        Host("unhealthy on its new OS image", isReplaced: false) {
             ($0.unreachable, $0.task, $0.taskChanged) = (70, .repave, 71)
         },
         Host("lost during an update", isReplaced: true) {

@@ -122,7 +122,7 @@ import Testing
         var world = TestWorld(controlPlane: ["a"])
         world.agents.faults = ["a": .reverts(.host)]
         world.run { $0.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .applying }
-        // While an agent tries out a new system, it reports that as the running one.
+        // While an agent tries out a new OS image, it reports that as the running one.
         world.hub.change(HostMachine.self, "edge-a") { $0.running = $0.task?.target }
         world.step()
         world.hub.change(HostMachine.self, "edge-a") { $0.running = nil }

@@ -2,7 +2,7 @@ import ControlLoop
 import CorbelAPI
 import Testing
 
-@Suite("The quarantine of system images")
+@Suite("The quarantine of OS images")
 struct QuarantineTests {
     private func rollBack(_ name: String, cause: String = "Host", in fleet: inout TestFleet) {
         let host: JSONValue = ["name": .string(name), "phase": "Reverted", "cause": .string(cause)]

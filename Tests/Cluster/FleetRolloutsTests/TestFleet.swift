@@ -2,7 +2,7 @@ import ControlLoop
 import CorbelAPI
 import FleetRollouts
 
-/// Healthy clusters whose updates install the same system image, and a rollout of these updates.
+/// Healthy clusters whose updates install the same OS image, and a rollout of these updates.
 struct TestFleet {
     static let image = "os:2@sha256:" + String(repeating: "2", count: 64)
 

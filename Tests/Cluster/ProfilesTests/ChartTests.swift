@@ -148,7 +148,7 @@ struct ChartTests {
         #expect(warnings.count { $0.message.hasSuffix("no effect: the layer has no chart") } == 1, "\(warnings)")
     }
 
-    @Test("Manifests in blobs and the digest of a system image are requested")
+    @Test("Manifests in blobs and the digest of an OS image are requested")
     func requestsContent() throws {
         let fixture = StackFixture().with {
             let blob = BlobReference(digest: "sha256:" + String(repeating: "2", count: 64), size: 1)

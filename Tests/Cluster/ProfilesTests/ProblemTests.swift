@@ -185,12 +185,12 @@ struct Mistake: Sendable, CustomTestStringConvertible {
         Mistake(
             "no image", .imageMissing,
             "profile infra 1.0.0, layer os, options.system.uri: options.system.uri must specify the "
-                + "operating-system image",
+                + "OS image",
             field: values
         ) { $0.osValues = "a: 1" },
         Mistake(
             "agent mode on a provider's machines", .invalidValue,
-            "profile infra 1.0.0, layer os, options.system.uri: must name a system image, since the pool vms has a "
+            "profile infra 1.0.0, layer os, options.system.uri: must name an OS image, since the pool vms has a "
                 + #"machineTemplate, and a provider's machines cannot run in agent mode: "NA""#,
             field: values
         ) {

@@ -56,7 +56,7 @@ struct PlatformTests {
         host.inventory.architecture = .amd64
         #expect(problem().hasSuffix("lacks an image"))
         host.inventory.installationPath = "/srv/edge"
-        #expect(problem().hasSuffix("cannot install a system image"))
+        #expect(problem().hasSuffix("cannot install an OS image"))
         target.osImage = AgentMode.systemURI
         #expect(problem() == "")
         target.distribution = .canonical

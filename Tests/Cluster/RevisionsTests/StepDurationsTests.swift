@@ -59,7 +59,7 @@ struct StepDurationsTests {
         #expect(upgraded[.validate].observations == 0, "a host that did not restart does not count")
     }
 
-    @Test("With a new system, Kubernetes is upgraded before the reboot")
+    @Test("With a new OS image, Kubernetes is upgraded before the reboot")
     func measuresUpgradeBeforeReboot() {
         let phases: [(String, Int64)] = [
             ("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230),

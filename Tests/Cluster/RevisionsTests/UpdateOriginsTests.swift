@@ -91,7 +91,7 @@ struct UpdateOriginsTests {
         #expect(forward.impact == .repave, "the change is listed although the starting point has it already")
     }
 
-    @Test("A corrected reference after an aborted update still shows the new system that hosts lack")
+    @Test("A corrected reference after an aborted update still shows the new OS image that hosts lack")
     func repavesAfterCorrectedReference() {
         func revision(_ number: Int, _ name: String, _ digit: String) -> ClusterRevision {
             var revision = fixture.with {

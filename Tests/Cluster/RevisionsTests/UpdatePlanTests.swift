@@ -144,7 +144,7 @@ struct UpdatePlanTests {
 
                 ~ os (os, profile infrastructure): Repave
                     version: 2.1.0 -> 2.2.0
-                        Repave, all hosts; rule os-version (another version of the operating-system pack: hosts \
+                        Repave, all hosts; rule os-version (another version of the OS pack: hosts \
                 write it to the other slot, then reboot)
                 ~ metallb (addon, profile infrastructure): NoOp
                     speaker.logLevel: none -> debug

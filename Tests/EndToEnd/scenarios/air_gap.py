@@ -32,10 +32,10 @@ def run(test: Scenario):
     expect_version(test, FIRST_VERSION, [control, worker])
     first_password = password(test)
     system = f"/var/lib/corbel/content/blobs/systems/{systems.system(FIRST_VERSION).digest}"
-    test.expect(f"{control.name} keeps the system image for new hosts",
+    test.expect(f"{control.name} keeps the OS image for new hosts",
                 lambda: (control.path(system).exists(), ""), PROVISIONING)
     stored = sum(blob.stat().st_size for blob in (hub.data / "registry/blobs").rglob("[0-9a-f]*") if blob.is_file())
-    # The host has all chunks of the system image in its slot.
+    # The host has all chunks of the OS image in its slot.
     check_sent_once(test, network.bytes_from_hub(), stored - control.path(system).stat().st_size)
 
     size = push(hub, source, NEXT_VERSION)

@@ -39,7 +39,7 @@ def run(test: Scenario):
         expect_managed(test)
         backup = back_up(user, appliance)
 
-        test.say("the hub of the next system destroys its data")
+        test.say("the hub of the next OS image destroys its data")
         test.expect_phase(start_upgrade(user, appliance, broken, BROKEN_SYSTEM), "Halted")
         test.check("the appliance has rolled back", checks.slots(appliance) == "ABAB", checks.slots(appliance))
         expect_managed(test)

@@ -44,7 +44,7 @@ def run(test: Scenario):
     test.say("the hub is back")
     lab.hub.start()
     test.expect_phase(update)
-    test.expect("the hub knows the new system of every host", lambda: (
+    test.expect("the hub knows the new OS image of every host", lambda: (
         all(field(checks.edge_host(test, host), "status", "os", "version") == system.version for host in hosts), ""))
     test.expect_green()
 

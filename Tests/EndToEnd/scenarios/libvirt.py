@@ -19,7 +19,7 @@ def run(test: Scenario):
     lab, system = test.lab, systems.system(**OLD)
     server = Libvirt(lab.directory / "libvirt", Certificates(lab.directory / "provider", HUB_ADDRESS))
     lab.hub.publish(system)
-    lab.hub.corbel("image", "disk", "--system", system.image, "--format", "qcow2", "--size", "10", "--user-data", "-",
+    lab.hub.corbel("image", "disk", "--os-image", system.image, "--format", "qcow2", "--size", "10", "--user-data", "-",
                    "--out", server.pool / "system", input=json.dumps({"install": {"system": {"size": 1024}}}))
     server.virsh("pool-refresh", "machines")
     pools = [control_plane([], replicas=1, machineTemplate=TEMPLATE | {"cpus": 1, "memoryMiB": 2048, "diskGiB": 20})]

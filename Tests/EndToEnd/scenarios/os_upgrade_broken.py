@@ -1,4 +1,4 @@
-"""kubelet does not start in the new system. The first host rolls back, the rollout halts, and no request fails."""
+"""kubelet does not start in the new OS image. The first host rolls back, the rollout halts, and no request fails."""
 
 import json
 

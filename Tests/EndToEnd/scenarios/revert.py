@@ -47,7 +47,7 @@ def run(test: Scenario):
 
 
 def break_other_systems(host: Host):
-    """Lets kubelet start on this host only in the first system. Every system gets the files in `machine/etc`."""
+    """Lets kubelet start on this host only in the first OS image. Every system gets the files in `machine/etc`."""
     file = host.path("/var/lib/corbel/machine/etc/systemd/system/kubelet.service.d/20-first-system.conf")
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(f"[Service]\nExecStartPre=/bin/grep -q IMAGE_VERSION=.{FIRST_VERSION}. /usr/lib/os-release\n")

@@ -1,4 +1,4 @@
-"""A cluster of one host gets a new system. It is down once, and only if the approval includes that."""
+"""A cluster of one host gets a new OS image. It is down once, and only if the approval includes that."""
 
 import time
 

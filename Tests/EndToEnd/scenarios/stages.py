@@ -33,7 +33,7 @@ def run(test: Scenario):
     good["after-upgrade-chroot"] = [{"commands": ["grep IMAGE_VERSION /usr/lib/os-release > /etc/prepared"]}]
     access = {"reconcile": [{"authorized_keys": {"root": [f"ssh-ed25519 {KEY}"]}}]}
 
-    test.say("a new system with stages in both layers, and an optional step that fails")
+    test.say("a new OS image with stages in both layers, and an optional step that fails")
     system = systems.system(**NEXT_SYSTEM)
     change = lab.system_change(system)
     profile = next(item for item in change if item["kind"] == "ClusterProfile")
@@ -42,7 +42,7 @@ def run(test: Scenario):
     test.roll_out(test.propose(change), "--downtime")
     check_phases(test, host)
     prepared = host.run("cat", "/etc/prepared")
-    test.check("after-upgrade-chroot has changed /etc of the new system", system.version in prepared, prepared)
+    test.check("after-upgrade-chroot has changed /etc of the new OS image", system.version in prepared, prepared)
     test.check("root has the key", has_key(host))
 
     test.say("the key is removed")

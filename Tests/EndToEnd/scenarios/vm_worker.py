@@ -1,4 +1,4 @@
-"""A virtual machine with the recipe debian-12 joins as a worker and commits a new system. It needs QEMU."""
+"""A virtual machine with the recipe debian-12 joins as a worker and commits a new OS image. It needs QEMU."""
 
 import json
 import re
@@ -34,7 +34,7 @@ def run(test: Scenario):
         test.expect_green([control.name, WORKER], ROLLOUT)
         slots = field(test.host_machines()[WORKER], "status", "slots")
         state = (slots["booted"], slots["committed"], slots["b"]["digest"])
-        test.check("the worker has committed the new system", state == ("B", "B", f"sha256:{new.digest}"), slots)
+        test.check("the worker has committed the new OS image", state == ("B", "B", f"sha256:{new.digest}"), slots)
         boots = "".join(re.findall(r"Corbel: starting slot ([AB])", console.read_text(errors="replace")))
         test.check("GRUB has started each slot once", boots == "AB", boots)
 
@@ -74,6 +74,6 @@ def create_disk(lab: Lab, system: systems.System) -> Path:
         "install": {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}},
     }
     disk = lab.directory / f"{WORKER}.raw"
-    lab.hub.corbel("image", "disk", "--system", system.image, "--user-data", "-", "--size", "20", "--out", disk,
+    lab.hub.corbel("image", "disk", "--os-image", system.image, "--user-data", "-", "--size", "20", "--out", disk,
                    input=json.dumps(user_data))
     return disk

@@ -42,7 +42,7 @@ struct UserDataTests {
             ])
     }
 
-    @Test("The keys of cloud-init set up a new system, users first; hostname and bootcmd run at every boot")
+    @Test("The keys of cloud-init set up a new OS image, users first; hostname and bootcmd run at every boot")
     func ordersCloudInitKeys() throws {
         let data = try UserData([
             "runcmd": ["a", ["b", 1]], "bootcmd": ["c"], "hostname": "till", "ntp": ["pools": ["a"]],

@@ -67,7 +67,7 @@ struct ActionExecutorTests {
         #expect(host.commands.lines == ["kubeadm upgrade node", "sync"])
     }
 
-    @Test("With spec.fips, a host joins and accepts a new system only in FIPS mode", arguments: [nil, "0\n", "1\n"])
+    @Test("With spec.fips, a host joins and accepts a new OS image only in FIPS mode", arguments: [nil, "0\n", "1\n"])
     func requiresFIPSKernel(mode: String?) async throws {
         var settings = settings()
         settings["fips"] = true

@@ -122,7 +122,7 @@ struct ContentCacheTests {
         }
     }
 
-    @Test("Only system images are served at a limited rate", arguments: [ContentItem.Area.systems, .images])
+    @Test("Only OS images are served at a limited rate", arguments: [ContentItem.Area.systems, .images])
     func limitsRate(area: ContentItem.Area) async throws {
         try await ContentSite.with(serving: []) { site in
             let bytes = [UInt8](repeating: 0, count: 8 << 20)

@@ -12,7 +12,7 @@ import Testing
 @testable import ContentDistribution
 @testable import HostAgent
 
-@Suite("Operating system images", .timeLimit(.minutes(2)))
+@Suite("Operating OS images", .timeLimit(.minutes(2)))
 struct ImageDownloaderTests {
     private static let image = "an operating system"
     private static let digest = Digest(of: Array(image.utf8))

@@ -62,12 +62,12 @@ struct ImageImportTests {
         #expect(services.started.names == (hasEnded ? [] : ["corbel-images"]))
     }
 
-    @Test("A failed import of the next system's images says why")
+    @Test("A failed import of the next OS image's images says why")
     func failsWithReason() async throws {
         var host = try TestHost()
         host.inactiveSlot = RecordedCommands(.exited(1), errorOutput: "ctr: no space left on device")
         let images = ImageImport(effects: host.effects, logger: host.logger)
-        let message = "cannot import the container images of the new system: ctr: no space left on device"
+        let message = "cannot import the container images of the new OS image: ctr: no space left on device"
         await #expect(throws: HostFailure(.commandFailed, message)) { try await images.importFromInactiveSlot() }
     }
 }

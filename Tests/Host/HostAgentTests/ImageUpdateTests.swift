@@ -29,7 +29,7 @@ struct ImageUpdateTests {
             case .otherKey: (.invalid, "is signed with the key", false)
             case .truncatedFile: (.invalid, "has no signature", false)
             case .unreadableKey: (.invalid, "fleet.pem is not an Ed25519 public key", false)
-            case .otherArchitecture: (.invalid, "is a system image for s390x", false)
+            case .otherArchitecture: (.invalid, "is an OS image for s390x", false)
             case .tooLarge: (.invalid, "a slot of this host holds only", false)
             case .fullDisk: (.noSpace, "has room for only 1000", false)
             case .otherKind: (.invalid, "is a kubernetes image", true)

@@ -126,7 +126,7 @@ struct KubeadmStepsTests {
         #expect(try await run(upgrade, &disk, kubelet: "1.34.2") == (isCutOff ? commands : []))
         #expect(
             try await run(try Kubeadm().configure(node()), &disk) == [Self.uploadConfig, Self.upgradeNode],
-            "the previous system runs its own version again")
+            "the previous OS image runs its own version again")
     }
 
     @Test("A kubelet that does not start gets its configuration before any step waits for the cluster")

@@ -2,7 +2,7 @@ import CorbelAPI
 import HostStateMachine
 import Testing
 
-@Suite("Boots of a committed system")
+@Suite("Boots of a committed OS image")
 struct CommittedSlotTests {
     private static let third = "sha256:" + String(repeating: "c", count: 64)
 
@@ -38,7 +38,7 @@ struct CommittedSlotTests {
         }
     }
 
-    @Test("If the committed system no longer boots, the host runs the previous one, and accepts the next update")
+    @Test("If the committed OS image no longer boots, the host runs the previous one, and accepts the next update")
     func fallsBackAndAcceptsNextUpdate() {
         var world = updated()
         world.behaviours[CrashWorld.newDigest] = .panics
@@ -63,7 +63,7 @@ struct CommittedSlotTests {
         }
     }
 
-    @Test("A committed system that power cuts kept from booting is tried again, and other tasks do not wait for it")
+    @Test("A committed OS image that power cuts kept from booting is tried again, and other tasks do not wait for it")
     func retriesCommittedSlotAfterPowerCuts() {
         var world = updated()
         world.cutBoots = Set(2...10)
@@ -118,7 +118,7 @@ struct CommittedSlotTests {
         #expect(world.booted == .a && world.violations == [])
     }
 
-    @Test("A revert puts the previous system on trial, even if the copy that records the trial is damaged")
+    @Test("A revert puts the previous OS image on trial, even if the copy that records the trial is damaged")
     func revertTrialSurvivesDamagedCopy() {
         var world = updated()
         world.spec.task = revert()

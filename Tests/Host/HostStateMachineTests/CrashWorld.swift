@@ -43,7 +43,7 @@ struct CrashWorld {
     var spec = HostSpec()
     /// The task that comes with the hub's heartbeats.
     var standaloneTask: HostTask?
-    /// Changes each health report. The first argument is whether the new system is booted.
+    /// Changes each health report. The first argument is whether the new OS image is booted.
     var changeHealth: (Bool, inout HealthReport) -> Void = { _, _ in }
     var cuts: [PowerCut] = []
     /// The boots of the new slot in which the power is cut before an agent runs. The first boot is 1.

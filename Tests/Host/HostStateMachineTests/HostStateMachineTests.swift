@@ -193,7 +193,7 @@ struct HostStateMachineTests {
         }
     }
 
-    @Test("A new system without free space is rolled back in the end, and its image is not blamed")
+    @Test("A new OS image without free space is rolled back in the end, and its image is not blamed")
     func noSpaceAfterReboot() {
         var world = CrashWorld(.good)
         world.failing["configure r2"] = .init(failure: HostFailure(.noSpace, "disk full"), times: 100)
@@ -285,7 +285,7 @@ struct HostStateMachineTests {
         #expect(status?.phase == .reverted && status?.cause == .cluster && status?.reason == .healthUnknown)
     }
 
-    @Test("A new system is not committed if its health checks stall")
+    @Test("A new OS image is not committed if its health checks stall")
     func stalledHealthChecks() {
         var world = CrashWorld(.good)
         world.boot()

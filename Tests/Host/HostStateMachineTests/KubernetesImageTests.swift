@@ -6,7 +6,7 @@ import Testing
 struct KubernetesImageTests {
     enum Change: CaseIterable {
         case kubernetes, system, both
-        /// The update has a new system too, but this host has booted it already.
+        /// The update has a new OS image too, but this host has booted it already.
         case systemIsBooted
     }
 
@@ -77,7 +77,7 @@ struct KubernetesImageTests {
         #expect(world.performed.contains("reboot") == (!isHost && !isTarget))
     }
 
-    @Test("Images are fetched before the gate, and only a new system needs a reboot", arguments: Change.allCases)
+    @Test("Images are fetched before the gate, and only a new OS image needs a reboot", arguments: Change.allCases)
     func takesSteps(_ change: Change) {
         var world = makeWorld(change)
         let (beforeGate, afterGate) = expectedSteps(change)

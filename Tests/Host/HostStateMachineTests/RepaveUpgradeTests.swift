@@ -3,7 +3,7 @@ import Testing
 
 @testable import HostStateMachine
 
-@Suite("A new system with another version of Kubernetes")
+@Suite("A new OS image with another version of Kubernetes")
 struct RepaveUpgradeTests {
     private static let upgrade = "upgrade to 1.34.1"
     private static let undo = "undo to 1.33.6"

@@ -89,7 +89,7 @@ struct StandaloneTests {
     }
 
     @Test(
-        "A system that loses the hub fails if a neighbour or the previous system reaches it",
+        "A system that loses the hub fails if a neighbour or the previous OS image reaches it",
         arguments: [
             (true, true, HostTaskStatus.Reason.notHealthy), (true, false, nil), (true, nil, .hubUnreachable),
             (false, true, nil),
@@ -121,7 +121,7 @@ struct StandaloneTests {
         #expect(world.status?.phase == .done && world.reports.allSatisfy(\.failedImages.isEmpty))
     }
 
-    @Test("A host that cannot join because its new system has no network returns to its previous one")
+    @Test("A host that cannot join because its new OS image has no network returns to its previous one")
     func rollsBackJoinWithoutNetwork() {
         var world = Self.spare()
         world.spec.task = CrashWorld.task(.bootstrap, parameters: TaskParameters { $0.mode = .join })

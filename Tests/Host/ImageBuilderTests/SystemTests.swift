@@ -8,7 +8,7 @@ import Testing
 
 @testable import ImageBuilder
 
-@Suite("System images")
+@Suite("OS images")
 struct SystemTests {
     private static let tools = RequiredTools(commands: SubprocessRunner())
 

@@ -83,7 +83,7 @@ struct HostTests {
         arguments: [
             ("labels", ["labels": "rack=4\nrow="], ["metadata", "labels"], ["rack": "4", "row": ""]),
             ("site/edit", ["site": "ntpServers: [time]"], ["spec", "site"], ["ntpServers": ["time"]]),
-            ("system", ["system": "edge:2.1.0", "timeout": "5m"], ["spec", "system", "version"], "2.1.0"),
+            ("system", ["system": "edge:2.1.0", "timeout": "5m"], ["spec", "os", "version"], "2.1.0"),
             ("maintenance", [:], ["spec", "maintenance"], true),
             ("revoke", ["confirmation": "a"], ["spec", "revoked"], true),
         ] as [(String, [String: String], [String], JSONValue)])

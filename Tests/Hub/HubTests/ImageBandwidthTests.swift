@@ -11,7 +11,7 @@ import Testing
 @testable import Hub
 @testable import HubRegistry
 
-@Suite("Bandwidth of system images")
+@Suite("Bandwidth of OS images")
 struct ImageBandwidthTests {
     /// A clock that never advances, and records the requested sleeps.
     private final class FrozenClock: TimeSource {

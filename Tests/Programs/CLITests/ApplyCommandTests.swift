@@ -85,7 +85,7 @@ struct ApplyCommandTests {
         }
     }
 
-    @Test("The plan and the check of a new cluster name the system image that the hub lacks")
+    @Test("The plan and the check of a new cluster name the OS image that the hub lacks")
     func newClusterPlansAndApplies() async throws {
         try await TestHub.run { hub in
             let profiles = try await hub.corbel("apply", "-f", "-", input: Samples.profile())

@@ -36,7 +36,7 @@ struct BundleCommandTests {
               charts: {web: {domain: '{{ .corbel.var.domain }}', tag: '{{ .corbel.var.tag }}'}}
         """
 
-    /// Fills a hub with a system image, a chart and two profiles. Returns the name of the system image.
+    /// Fills a hub with an OS image, a chart and two profiles. Returns the name of the OS image.
     @discardableResult
     private static func fill(_ hub: TestHub) async throws -> String {
         // More than one chunk of an upload.
@@ -81,7 +81,7 @@ struct BundleCommandTests {
             ("bundle create 3.tar --key a.key --profile base --profile shop --platform linux/arm64", "is only for"),
             ("image push image registry.example/web:2 --platform linux/arm64", "is only for linux/amd64"),
             ("image push image", "does not name its image"),
-            ("image push a.pub registry.example/edge:3", "is neither a system image"),
+            ("image push a.pub registry.example/edge:3", "is neither an OS image"),
             ("registry gc -n nope", "there is no project"),
         ]
         for (command, message) in refusals {

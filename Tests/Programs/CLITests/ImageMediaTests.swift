@@ -28,7 +28,7 @@ struct ImageMediaTests {
     @Test("An installer that everyone in the project can download has no secrets")
     func refusesToPushSecrets() async throws {
         let input = "{install: {poweroff: true}, corbel: {hub: {token: abcdef.0123456789abcdef}}}"
-        let result = try await run("iso --system none.img --user-data - --out a.iso --push", input: input)
+        let result = try await run("iso --os-image none.img --user-data - --out a.iso --push", input: input)
         #expect(result.code == 1 && result.progress.contains("move corbel to the sites'"), "\(result.progress)")
     }
 
@@ -41,7 +41,7 @@ struct ImageMediaTests {
             ("--out a.raw --size 2", "corbel: {hub: {token: hunter2}}", "no hub will accept it"),
         ])
     func reportsMistakes(options: String, input: String, message: String) async throws {
-        let result = try await run("disk --system none.img --user-data - \(options)", input: input)
+        let result = try await run("disk --os-image none.img --user-data - \(options)", input: input)
         #expect(result.code == 1 && result.progress.contains(message), "\(result.progress)")
         #expect(!result.progress.contains("hunter2"))
     }

@@ -70,13 +70,13 @@ struct SetSystemTests {
             let claim = EdgeHost.mergePatch { $0.consumerCluster = "shop" }
             _ = try await hub.client.amend(EdgeHost.key(namespace: "default", name: "c"), by: "test") { _ in claim }
             for (host, pack, problem) in [
-                ("a", "other:1", "no operating-system pack"), ("a", "os:1", "only 2.0.0, 3.0.0"),
-                ("a", "os:3.0.0", "no system image os:3"), ("c", "os:2.0.0", "belongs to the EdgeCluster shop"),
+                ("a", "other:1", "no OS pack"), ("a", "os:1", "only 2.0.0, 3.0.0"),
+                ("a", "os:3.0.0", "no OS image os:3"), ("c", "os:2.0.0", "belongs to the EdgeCluster shop"),
             ] {
                 let result = try await hub.corbel("host", "set-image", host, pack, "--no-wait")
                 #expect(result.code == 1 && result.progress.contains(problem), "\(result)")
             }
-            let forged: JSONValue = ["spec": ["system": ["pack": "os", "version": "2.0.0", "image": "other"]]]
+            let forged: JSONValue = ["spec": ["os": ["pack": "os", "version": "2.0.0", "image": "other"]]]
             let key = EdgeHost.key(namespace: "default", name: "a")
             let stored = EdgeHost(try await hub.client.amend(key, by: "test") { _ in forged })
             #expect(stored.system?.image?.hasPrefix("os@sha256:") == true)

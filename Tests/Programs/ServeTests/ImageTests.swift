@@ -6,7 +6,7 @@ import Networking
 import TestSupport
 import Testing
 
-@Suite("Operating system images", .timeLimit(.minutes(4)))
+@Suite("Operating OS images", .timeLimit(.minutes(4)))
 struct ImageTests {
     private static let files = LinuxFiles()
 

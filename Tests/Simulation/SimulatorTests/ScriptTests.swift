@@ -33,7 +33,7 @@ struct ScriptTests {
         let scripts = (UInt64(1)...200).map { Script(drawnFrom: $0, for: .one) }.filter(\.startsBare)
         let early = scripts.filter { $0.entries.contains { $0.at == .zero && $0.event == request } }
         #expect(!early.isEmpty && early.count < scripts.count, "\(early.count) of \(scripts.count)")
-        #expect(early.contains { !$0.images.isEmpty }, "the first system may fail")
+        #expect(early.contains { !$0.images.isEmpty }, "the first OS image may fail")
     }
 
     @Test("Generated faults hit steps that hosts run, and deletions, which take only seconds")

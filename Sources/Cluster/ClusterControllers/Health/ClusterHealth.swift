@@ -114,7 +114,7 @@ struct ClusterHealth {
             let cause = host.task?.parameters.isFallback == true ? "does not reach the hub" : "no longer boots"
             return Finding(
                 level: .yellow, reason: .systemRolledBack,
-                message: "\(host.hostName) runs its previous system \(running.osVersion) again, because "
+                message: "\(host.hostName) runs its previous OS image \(running.osVersion) again, because "
                     + "\(wanted.osVersion) \(cause); the next update of hosts reinstalls it")
         }
     }

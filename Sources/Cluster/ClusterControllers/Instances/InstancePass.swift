@@ -121,7 +121,7 @@ struct InstancePass {
         } else if machine.hostKey == nil {
             wait(
                 .creatingInstance, "\(host) (\(name)) has started, and has not used its token yet",
-                until: "it boots Corbel's system and reaches \(cluster.isAtSite ? "the control plane" : "the hub"), "
+                until: "it boots Corbel's OS image and reaches \(cluster.isAtSite ? "the control plane" : "the hub"), "
                     + "or the Machine \(machine.name) is deleted and so replaced")
         }
     }

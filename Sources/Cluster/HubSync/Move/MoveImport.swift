@@ -62,7 +62,7 @@ struct MoveImport {
         return nil
     }
 
-    /// Pairs a host by the digest of its key. Users' requests to it, and `spec.system`, stay behind.
+    /// Pairs a host by the digest of its key. Users' requests to it, and `spec.os`, stay behind.
     private func importHost(_ host: EdgeHost, _ decision: inout Decision) {
         var copy = LinkMirror.copy(host)
         copy.annotations = host.annotations.filter { !$0.key.hasPrefix("corbel.dev/") }

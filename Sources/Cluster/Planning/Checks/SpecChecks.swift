@@ -9,7 +9,7 @@ struct SpecChecks {
     let hosts: [EdgeHost]
     /// The warnings of the cluster's resolution, or why it fails.
     var resolution: Result<[Finding], UserFacingError> = .success([])
-    /// The preflight findings about a system image or a Kubernetes image that the hub does not have.
+    /// The preflight findings about an OS image or a Kubernetes image that the hub does not have.
     var missingImages: [Finding] = []
 
     private var cluster: EdgeCluster { input.cluster }

@@ -18,7 +18,7 @@ public struct ClusterPlan: Sendable, Hashable {
     var provisioning: String?
     /// The open or aborted update to `revision`; `nil` if the change has not been applied yet.
     var update: ClusterUpdate?
-    /// What the server reports about the system image, and about the Kubernetes image.
+    /// What the server reports about the OS image, and about the Kubernetes image.
     var images = ImageCatalog.Images()
     /// What runs at the site; empty if the plan does not depend on it.
     var site = SiteWorkloads()

@@ -67,7 +67,7 @@ public struct ProfileResolver: RevisionResolver {
 
     private static func invalid(_ problems: [ProfileProblem]) -> Resolution { .invalid(ProblemList(problems).listed) }
 
-    /// Returns `options.system.uri` from the values of an operating-system pack, with its macros unresolved; `nil` if
+    /// Returns `options.system.uri` from the values of an OS pack, with its macros unresolved; `nil` if
     /// it has none, or the values are invalid.
     ///
     /// - Parameter key: `arm64Uri` for the image of ARM64 hosts.

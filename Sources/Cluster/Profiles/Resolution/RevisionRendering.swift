@@ -167,7 +167,7 @@ struct RevisionRendering {
         }
     }
 
-    /// Appends the stages of the Kubernetes layer to those of the operating-system layer, which hosts run.
+    /// Appends the stages of the Kubernetes layer to those of the OS layer, which hosts run.
     private static func joinStages(of layers: inout [RevisionLayer]) {
         guard let system = layers.firstIndex(where: { $0.type == .os }),
             let kubernetes = layers.firstIndex(where: { $0.type == .k8s }),
@@ -182,7 +182,7 @@ struct RevisionRendering {
         layers[kubernetes].valuesText = ""
     }
 
-    /// Checks the persistent paths of all layers, and collects them in the operating-system layer, which hosts read. A
+    /// Checks the persistent paths of all layers, and collects them in the OS layer, which hosts read. A
     /// host in agent mode keeps all its files anyway.
     private mutating func joinPersistentPaths(of rendered: inout [RevisionLayer], isAgentMode: Bool) {
         guard macros.problems.isEmpty, let system = rendered.firstIndex(where: { $0.type == .os }) else { return }
@@ -281,7 +281,7 @@ struct RevisionRendering {
         if isAgentMode, let pool = input.cluster.pools.first(where: \.isProvisioned) {
             report(
                 .invalidValue, index, path: path.joined(separator: "."), value: .string(AgentMode.systemURI),
-                "must name a system image, since the pool \(pool.name) has a machineTemplate, and a provider's "
+                "must name an OS image, since the pool \(pool.name) has a machineTemplate, and a provider's "
                     + "machines cannot run in agent mode")
         }
         content.osImage = isAgentMode ? AgentMode.systemURI : pinImage(at: path, in: &rendered[index], index)
@@ -302,7 +302,7 @@ struct RevisionRendering {
         {
             let conflict =
                 namesImage
-                ? "contains Kubernetes itself: set this to null, or use a system without Kubernetes"
+                ? "contains Kubernetes itself: set this to null, or use an OS image without Kubernetes"
                 : "contains no Kubernetes: name an image from `corbel image kubernetes` here"
             report(
                 .invalidValue, index, path: path.joined(separator: "."), value: nil,

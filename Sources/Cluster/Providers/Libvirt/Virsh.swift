@@ -88,7 +88,7 @@ struct Virsh: Sendable {
             result = try await effects.commands.run(command)
         } catch let error as EffectError where error.code == .notFound {
             throw ProviderError(
-                .invalid, "\(program) is missing: install it at the hub, and in the system of the control plane")
+                .invalid, "\(program) is missing: install it at the hub, and in the OS image of the control plane")
         }
         let message = String(repairing: result.errorOutput)
         if result.isSuccess || accepted.contains(where: { message.contains($0) }) { return result.output }

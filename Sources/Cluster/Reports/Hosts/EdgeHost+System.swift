@@ -1,7 +1,7 @@
 public import CorbelAPI
 
 extension EdgeHost {
-    /// Returns the merge patch that sets `spec.system`.
+    /// Returns the merge patch that sets `spec.os`.
     ///
     /// - Parameter isRetry: Whether to try again, even with an image that has failed on the host.
     public func patch(installing pack: String, version: String, validateTimeout: Duration, isRetry: Bool) -> JSONValue {

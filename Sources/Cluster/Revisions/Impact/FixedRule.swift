@@ -22,9 +22,9 @@ enum FixedRule {
         "a value below cluster that hosts do not use: kubelet restarts host by host, but the value has no effect")
     static let osVersion = ImpactRule(
         "os-version", .repave,
-        "another version of the operating-system pack: hosts write it to the other slot, then reboot")
+        "another version of the OS pack: hosts write it to the other slot, then reboot")
     static let osPack = ImpactRule(
-        "os-pack", .repave, "another operating-system pack: hosts write it to the other slot, then reboot")
+        "os-pack", .repave, "another OS pack: hosts write it to the other slot, then reboot")
     static let kubernetesVersion = ImpactRule(
         "k8s-version", .rollingUpgrade, "another Kubernetes version: hosts are drained and upgraded one by one")
     static let kubernetesURI = ImpactRule(

@@ -3,9 +3,9 @@ import Distributions
 
 /// The rules for values of the operating-system and Kubernetes layers: what hosts do when a value changes.
 ///
-/// A value without a rule has no effect. Every value of the operating-system layer that `HostAgent` reads needs a rule
+/// A value without a rule has no effect. Every value of the OS layer that `HostAgent` reads needs a rule
 /// here. The impacts are those of Palette's "Edge Cluster Upgrade Behavior". The resolver appends the stages of the
-/// Kubernetes layer to those of the operating-system layer.
+/// Kubernetes layer to those of the OS layer.
 enum ImpactTable {
     /// The first matching rule applies.
     private static let osRules: [(path: String, rule: ImpactRule)] = [

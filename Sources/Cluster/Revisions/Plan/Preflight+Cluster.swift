@@ -50,7 +50,7 @@ extension Preflight {
         guard !wanted.isEmpty, !Set(names).isSubset(of: booted) else { return nil }
         return Finding(
             .blocks, .imageMissing, message: "the hub has no image \(wanted.joined(separator: ", or no "))",
-            remedy: "push it with `corbel image push` (docs/how-to/build-a-system.md), or name another image")
+            remedy: "push it with `corbel image push` (docs/how-to/build-an-os-image.md), or name another image")
     }
 
     static func missingKubernetesImage(of target: ClusterRevision) -> Finding {

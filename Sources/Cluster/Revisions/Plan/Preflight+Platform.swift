@@ -11,13 +11,13 @@ extension Preflight {
         let path = host.inventory.installationPath
         if target.isAgentMode, path == nil {
             return finding(
-                "runs a Corbel system, but the profile is for agent mode",
-                remedy: "name a system image in options.system.uri, or use a host in agent mode")
+                "runs one of Corbel's OS images, but the profile is for agent mode",
+                remedy: "name an OS image in options.system.uri, or use a host in agent mode")
         }
         if !target.isAgentMode, path != nil {
             return finding(
-                "is in agent mode, and cannot install a system image",
-                remedy: "set options.system.uri to \(AgentMode.systemURI), or use a host with a Corbel system")
+                "is in agent mode, and cannot install an OS image",
+                remedy: "set options.system.uri to \(AgentMode.systemURI), or use a host with one of Corbel's OS images")
         }
         if target.distribution == .canonical, let path, path != AgentMode.defaultPath {
             return finding(

@@ -26,7 +26,7 @@ public struct Preflight: Sendable, Hashable {
     ///   - hosts: The EdgeHosts of the cluster's namespace.
     ///   - updates: The updates of the cluster.
     ///   - revisions: The target revisions of these updates.
-    ///   - imageBytes: The size of the target's operating-system image, if known.
+    ///   - imageBytes: The size of the target's OS image, if known.
     ///   - lacksImage: Whether the hub reports that it does not have the image.
     ///   - lacksKubernetesImage: The same for the Kubernetes image.
     ///   - content: The hub's check of the target's objects and container images.

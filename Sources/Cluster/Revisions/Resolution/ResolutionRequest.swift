@@ -11,7 +11,7 @@ public enum ResolutionRequest: Sendable, Hashable {
     case certificate(String)
     /// The manifest of a pack that is stored as a blob. Yields ``ResolutionResult/text(_:)``.
     case manifest(BlobReference)
-    /// The digest of a system image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
+    /// The digest of an OS image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
     /// If the hub lacks the image, it imports it from `source`.
     case systemImageDigest(reference: String, source: ProviderCredentials? = nil)
     /// The same for a Kubernetes image.

@@ -57,7 +57,7 @@ public struct HostSoftware: Sendable {
                 Finding(
                     .blocks, .hostRequirementUnmet,
                     message: "\(osTitle) lacks what the layer \(layer.name) needs: \(missing)",
-                    remedy: "add the packages to the OS image (docs/how-to/build-a-system.md)"))
+                    remedy: "add the packages to the OS image (docs/how-to/build-an-os-image.md)"))
         }
         if !unknown.isEmpty {
             let cause = revision.isAgentMode ? "hosts in agent mode do not report" : "\(osTitle) does not record"

@@ -8,12 +8,12 @@ import Synchronization
 /// Announces a step, such as the upload of an image, and returns the receiver of its progress.
 public typealias StepProgress = @Sendable (_ step: String) -> TransferProgress
 
-/// The copies of container images and system images that a project has in the hub's registry.
+/// The copies of container images and OS images that a project has in the hub's registry.
 public struct ImageMirror: Sendable {
     /// Returns the registry that an image's name starts with.
     public typealias Upstream = @Sendable (ImageReference) async throws -> any ContentSource
 
-    /// The first bytes of a SquashFS file system, which a system image is.
+    /// The first bytes of a SquashFS file system, which an OS image is.
     private static let systemMagic = Array("hsqs".utf8)
 
     let store: any ContentStore
@@ -26,7 +26,7 @@ public struct ImageMirror: Sendable {
         self.progress = progress
     }
 
-    /// Stores a system image, a Kubernetes image, or the images of an OCI layout in a directory or a tar archive.
+    /// Stores an OS image, a Kubernetes image, or the images of an OCI layout in a directory or a tar archive.
     ///
     /// - Parameters:
     ///   - name: Required for an image that its header or its layout does not name.
@@ -45,7 +45,7 @@ public struct ImageMirror: Sendable {
         guard start.starts(with: Self.systemMagic) else {
             throw EffectError(
                 .invalid,
-                "\(path) is neither a system image (as `corbel image build` writes it) nor an OCI layout in an "
+                "\(path) is neither an OS image (as `corbel image build` writes it) nor an OCI layout in an "
                     + "uncompressed tar archive")
         }
         guard platforms.isEmpty else { throw EffectError(.invalid, "\(path) is an image file, which has no platforms") }
@@ -99,7 +99,7 @@ public struct ImageMirror: Sendable {
         return SourceImage(name: name, root: root, source: source, repository: name.repository)
     }
 
-    /// Returns a system image or a Kubernetes image from the mirror, or else from its own registry.
+    /// Returns an OS image or a Kubernetes image from the mirror, or else from its own registry.
     ///
     /// - Parameter name: A name that ends in the digest of the file.
     public func hostImage(_ name: ImageReference, of type: MediaType, upstream: Upstream) async throws -> SourceImage {
@@ -171,7 +171,7 @@ public struct ImageMirror: Sendable {
         _ path: String, files: any FileReader, as name: ImageReference
     ) async throws -> ImageReference {
         _ = progress("reading \(path)")
-        // A file without a header counts as a system image. Hosts decide whether they accept it.
+        // A file without a header counts as an OS image. Hosts decide whether they accept it.
         let isKubernetes = (try? await ImageFile.read(at: path, files: files))?.header.kind == .kubernetes
         let type: MediaType = isKubernetes ? .kubernetesImage : .systemImage
         let file = try await Descriptor.describing(files.stream(path), as: type)

@@ -4,7 +4,7 @@ import OCI
 
 /// An image or an artifact, and where its blobs can be read.
 public struct SourceImage: Sendable {
-    /// The blob that is the configuration of a system image.
+    /// The blob that is the configuration of an OS image.
     static let emptyConfiguration = Array("{}".utf8)
 
     /// The name under which clusters use the image.
@@ -13,7 +13,7 @@ public struct SourceImage: Sendable {
     let source: any ContentSource
     let repository: Repository
 
-    /// Returns the manifest of a system image, a Kubernetes image or an installer, which depends only on the file.
+    /// Returns the manifest of an OS image, a Kubernetes image or an installer, which depends only on the file.
     static func manifest(ofFile file: Descriptor) throws(StatusError) -> ImageManifest {
         try ImageManifest(
             artifactType: file.mediaType, configuration: Descriptor(mediaType: .empty, of: emptyConfiguration),
@@ -46,7 +46,7 @@ public struct SourceImage: Sendable {
 }
 
 extension ImageReference {
-    /// Returns the name with the digest that a profile pins: that of the file for a system image or a Kubernetes
+    /// Returns the name with the digest that a profile pins: that of the file for an OS image or a Kubernetes
     /// image, and otherwise that of the manifest.
     func pinned(to manifest: ImageManifest) -> ImageReference {
         var pinned = self

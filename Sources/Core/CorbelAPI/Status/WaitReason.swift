@@ -184,7 +184,7 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case soaking = "Soaking"
     /// A rollout's PromQL query has no current result.
     case queryUnavailable = "QueryUnavailable"
-    /// An update installs a system image that is quarantined.
+    /// An update installs an OS image that is quarantined.
     case imageQuarantined = "ImageQuarantined"
 
     // MARK: Disruption and draining

@@ -1,7 +1,7 @@
 /// Access to a host that Corbel has given, and takes back once no document gives it.
 ///
 /// A host records a grant where it is lost together with the access. A key has the comment ``keyMarker``. Every other
-/// grant has an empty file in ``directory``, which a new system replaces along with /etc/passwd.
+/// grant has an empty file in ``directory``, which a new OS image replaces along with /etc/passwd.
 struct Grant: Sendable, Hashable {
     enum Kind: String, Sendable {
         case account, password, sudo, group, key

@@ -156,7 +156,7 @@ public struct HostUserData: Sendable {
         }
         guard administrators.isDisjoint(with: withPassword) else { return [] }
         return [
-            "users: local management needs a user with a password in the group corbel-admin; unless the system or "
+            "users: local management needs a user with a password in the group corbel-admin; unless the OS image or "
                 + "other user data has one, nobody can link the host"
         ]
     }

@@ -38,7 +38,7 @@ public struct InstallOptions: Sendable, Hashable {
     /// The keys of Kairos and Palette that a host works without, with the reasons.
     private static let ignoredKeys = [
         "auto": "the installer always runs unattended",
-        "extra-dirs-rootfs": "create the directories in the system image",
+        "extra-dirs-rootfs": "create the directories in the OS image",
         "cosign": "images are verified with the host's trusted keys",
         "verify": "images are verified with the host's trusted keys",
         "partitions": "the data partition is ext4, and fills the disk",
@@ -48,7 +48,7 @@ public struct InstallOptions: Sendable, Hashable {
     /// The keys of Kairos and Palette without which a host would not be what the user expects, with the reasons.
     private static let refusedKeys = [
         "extra-partitions": "the data partition takes the rest of the disk; use a directory on it, or another disk",
-        "bundles": "the system is read-only; add the software to the Containerfile of its image",
+        "bundles": "the OS image is read-only; add the software to its Containerfile",
         "no-format": "the installer always creates the partitions",
     ]
 
@@ -135,7 +135,7 @@ public struct InstallOptions: Sendable, Hashable {
             errors.append(.invalid(field, .string(text), "must be up to 1024 ASCII characters, without quotes or \\"))
         }
         if words.contains(where: { word in ["root=", "init=", "corbel."].contains { word.hasPrefix($0) } }) {
-            errors.append(.invalid(field, .string(text), "must not set root, init or corbel.*, which start the system"))
+            errors.append(.invalid(field, .string(text), "must not set root, init or corbel.*, which start the host"))
         }
     }
 }

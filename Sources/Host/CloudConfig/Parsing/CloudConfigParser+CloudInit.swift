@@ -97,7 +97,7 @@ extension CloudConfigParser {
     private mutating func certificates(_ field: FieldReader) -> [StageAction] {
         checkKeys(of: field, ["trusted", "remove_defaults"])
         if let removal = field.child("remove_defaults"), removal.json != false {
-            refuse(removal, "remove the default certificates in the Containerfile of the system image")
+            refuse(removal, "remove the default certificates in the Containerfile of the OS image")
         }
         guard let trusted = field.child("trusted") else { return [] }
         let entries = trusted.json.stringValue == nil ? trusted.items(&errors) : [trusted]

@@ -13,7 +13,7 @@ public struct UnsupportedKey: Sendable {
             "install stylus corbel": "only the user data of the installer or of a site can set it",
             "k3s k3s-agent k0s k0s-worker cluster": "the Kubernetes layer of the profile installs Kubernetes",
             "p2p kubevip": "the EdgeCluster lists the hosts, and sets the address of the API server",
-            "upgrade reset": "the OS layer of the profile names the system, and the hub resets hosts",
+            "upgrade reset": "the OS layer of the profile names the OS image, and the hub resets hosts",
             "cosign cosign-key verify": "hosts verify images with their trusted keys",
             "grub_options": "pass kernel arguments to `corbel image build --kernel-arguments`",
             "growpart resize_rootfs": partitions,
@@ -23,7 +23,7 @@ public struct UnsupportedKey: Sendable {
                 "it configures a part of cloud-init that hosts do not have",
             "locale keyboard": "use `systemd_firstboot` in a stage",
             "ssh_deletekeys ssh_genkeytypes": "each host creates its own SSH host keys, once",
-            "package_update package_upgrade package_reboot_if_required": "packages are updated with the system image",
+            "package_update package_upgrade package_reboot_if_required": "packages are updated with the OS image",
         ],
         refused: [
             "packages apt snap yum_repos zypper bundles": packages,
@@ -44,7 +44,7 @@ public struct UnsupportedKey: Sendable {
         refused: [
             "packages package_pins": packages,
             "git": "hosts have no git; fetch an archive with `downloads`, or add the files to the Containerfile",
-            "unpack_images": "copy the files in the Containerfile of the system image, with `COPY --from`",
+            "unpack_images": "copy the files in the Containerfile of the OS image, with `COPY --from`",
         ])
 
     static let user = table(
@@ -61,9 +61,9 @@ public struct UnsupportedKey: Sendable {
             isRefused: false, reason: "only Kairos runs this stage; use before-install, after-install or boot")
     }
 
-    private static let packages = "the system is read-only; add packages to the Containerfile of its image"
+    private static let packages = "the OS image is read-only; add packages to its Containerfile"
     private static let partitions =
-        "the installer partitions the system's disk, and the data partition fills it; use commands for other disks"
+        "the installer partitions the boot disk, and the data partition fills it; use commands for other disks"
 
     /// - Parameters:
     ///   - ignored: The reasons, by keys that are separated by spaces.

@@ -86,7 +86,7 @@ public struct ActionExecutor: Sendable {
                 try await exclusively { try await stages.run(occasion, of: settings.stages(for: state)) }
             case .setBootVariables(let write): try await effects.bootLoader.writeBlock(write.copy, write.bytes)
             case .commit(let write):
-                // Before the commit, so that a crash in between cannot leave a committed system that still panics.
+                // Before the commit, so that a crash in between cannot leave a committed OS image that still panics.
                 try await steps.run([Self.disablePanics])
                 try await effects.bootLoader.writeBlock(write.copy, write.bytes)
             case .confirmQuorum:
@@ -131,7 +131,7 @@ public struct ActionExecutor: Sendable {
         return try await body()
     }
 
-    /// Disables the kernel panics that `grub.cfg` enables for a system on trial. A committed system must
+    /// Disables the kernel panics that `grub.cfg` enables for a system on trial. A committed OS image must
     /// survive a disk that stalls for minutes.
     private static let disablePanics = HostStep(
         "disable kernel panics on hung tasks and lockups",
@@ -176,7 +176,7 @@ public struct ActionExecutor: Sendable {
         try await stages.propose(node.stages)
         try await applySite(of: node, at: occasion)
         try await kubernetes.activate(imageOf: state)
-        // A new system must not leave FIPS mode. In agent mode, no rollback could bring it back.
+        // A new OS image must not leave FIPS mode. In agent mode, no rollback could bring it back.
         if occasion != .start, node.requiresFIPS, state.osImage != AgentMode.systemURI { try await confirmFIPSMode() }
         if occasion != .start { try await confirmVersion(node) }
         let restarts = occasion != .task(restartsNode: false)

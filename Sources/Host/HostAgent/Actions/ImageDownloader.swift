@@ -32,7 +32,7 @@ struct ImageDownloader: Sendable {
             else {
                 throw HostFailure(
                     .notFound,
-                    "the hub has no image \(digest); push it to its registry (docs/how-to/build-a-system.md)")
+                    "the hub has no image \(digest); push it to its registry (docs/how-to/build-an-os-image.md)")
             }
             let bytes = ImageBytes(blob: digest, size: size, in: Self.repository, of: cache.registry)
             try await BackgroundPriority.run { try await cache.images.verify(bytes, as: kind) }

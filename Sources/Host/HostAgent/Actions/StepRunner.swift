@@ -113,7 +113,7 @@ struct StepRunner: Sendable {
     private func confirm(_ version: String, of program: String) async throws {
         let found = try await conditions.version(of: program)
         guard ConditionChecker.isBuild(found, of: version) else {
-            throw HostFailure(.invalid, "the system has \(program) \(found), but the revision requires \(version)")
+            throw HostFailure(.invalid, "the OS image has \(program) \(found), but the revision requires \(version)")
         }
     }
 

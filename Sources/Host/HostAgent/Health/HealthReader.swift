@@ -18,7 +18,7 @@ struct HealthReader: Sendable {
     let site: SiteAccess
     let record: StateStore
 
-    /// The timeout of each check. A timeout restarts the trial period of a new system, so a busy host must be able to
+    /// The timeout of each check. A timeout restarts the trial period of a new OS image, so a busy host must be able to
     /// meet it.
     private static let timeout = Duration.seconds(5)
 

@@ -20,7 +20,7 @@ struct ImageImport: Sendable {
         let deadline = effects.time.uptime + Self.timeout
         var isAnnounced = false
         while effects.time.uptime < deadline, await !hasEnded() {
-            if !isAnnounced { logger.notice("waiting for the import of the system's container images") }
+            if !isAnnounced { logger.notice("waiting for the import of the OS image's container images") }
             isAnnounced = true
             try await effects.time.sleep(for: .seconds(1))
         }
@@ -62,7 +62,7 @@ struct ImageImport: Sendable {
         }
         guard result.isSuccess else {
             throw HostFailure(
-                .commandFailed, "cannot import the container images of the new system: \(result.failureReason)")
+                .commandFailed, "cannot import the container images of the new OS image: \(result.failureReason)")
         }
     }
 }

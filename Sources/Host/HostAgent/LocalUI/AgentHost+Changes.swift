@@ -22,7 +22,7 @@ extension AgentHost {
             state.change { $0.restart = .machine }
         case .reset(let isForced):
             if let report = await state.value.link?.report, report.booted != report.committed {
-                throw StatusError(.conflict, "A new system is on trial. Wait until it is committed or rolled back.")
+                throw StatusError(.conflict, "A new OS image is on trial. Wait until it is committed or rolled back.")
             }
             if !isForced { try await checkDowntime() }
             try await HostReset(host: self).request()

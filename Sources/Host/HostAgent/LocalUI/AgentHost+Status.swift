@@ -64,7 +64,7 @@ extension AgentHost {
         }
         var notes = [task.message]
         if let assigned = machine?.task, assigned.id == task.id, let target = assigned.target {
-            notes.append("its cluster moves to \(target.revision), with the system \(target.osVersion)")
+            notes.append("its cluster moves to \(target.revision), with the OS image \(target.osVersion)")
         }
         if let progress = task.progress { notes.append("\(progress) %") }
         if let since = task.since { notes.append("since \(since.dateAndTime)") }

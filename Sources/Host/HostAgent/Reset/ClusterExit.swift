@@ -20,7 +20,7 @@ struct ClusterExit: Sendable {
     func start(id: String, restore: String? = nil) async throws {
         guard let report = await machine.report else { throw HostFailure(.unavailable, "its agent is still starting") }
         guard report.booted == report.committed else {
-            throw HostFailure(.unavailable, "a new system is on trial; wait until it is committed or rolled back")
+            throw HostFailure(.unavailable, "a new OS image is on trial; wait until it is committed or rolled back")
         }
         var request: JSONValue = ["id": .string(id)]
         request["restore"] = restore.map { .string($0) }

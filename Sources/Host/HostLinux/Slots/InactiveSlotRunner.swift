@@ -41,12 +41,12 @@ public struct InactiveSlotRunner: CommandRunner {
         self.mountPoint = mountPoint
     }
 
-    /// - Throws: `notFound` if the slot does not have the program, and `ioError` if it contains no complete system or
+    /// - Throws: `notFound` if the slot does not have the program, and `ioError` if it contains no complete OS image or
     ///   cannot be mounted.
     public func run(_ command: Command) async throws -> CommandResult {
         let slot = try await slots.bootedSlot().other
         guard case .complete = try await slots.content(of: slot) else {
-            throw EffectError(.ioError, "slot \(slot.rawValue) contains no complete system")
+            throw EffectError(.ioError, "slot \(slot.rawValue) contains no complete OS image")
         }
         var wrapped = command
         wrapped.program = "unshare"
@@ -58,7 +58,7 @@ public struct InactiveSlotRunner: CommandRunner {
         case .exited(Self.cannotMount):
             throw EffectError(.ioError, "cannot mount slot \(slot.rawValue): \(result.failureReason)")
         case .exited(Self.noProgram):
-            throw EffectError(.notFound, "the system in slot \(slot.rawValue) has no \(command.program)")
+            throw EffectError(.notFound, "the OS image in slot \(slot.rawValue) has no \(command.program)")
         default: return result
         }
     }

@@ -1,4 +1,4 @@
-/// How the last boot of a slot on trial ended, as far as the previous system can tell after the boot loader has fallen
+/// How the last boot of a slot on trial ended, as far as the previous OS image can tell after the boot loader has fallen
 /// back to it.
 public enum FailedBoot: Sendable, Hashable {
     /// The boot has left no trace, so the system's first program never ran.
@@ -13,10 +13,10 @@ public enum FailedBoot: Sendable, Hashable {
     /// The cause, phrased to end a sentence.
     var text: String {
         switch self {
-        case .neverStarted: "the system did not boot: its kernel cannot be loaded, or stops before any program runs"
-        case .restarted: "the system kept restarting, as it does after a kernel panic"
-        case .watchdog: "the system hung, and the hardware watchdog restarted it"
-        case .withoutAgent: "the system booted, but its agent did not run"
+        case .neverStarted: "the OS image did not boot: its kernel cannot be loaded, or stops before any program runs"
+        case .restarted: "the host kept restarting, as it does after a kernel panic"
+        case .watchdog: "the host hung, and the hardware watchdog restarted it"
+        case .withoutAgent: "the OS image booted, but its agent did not run"
         }
     }
 }

@@ -13,7 +13,7 @@
 ///     quorum (members only), API server          | the cluster
 ///     hub, if required; a neighbour reaches it   | the host
 ///     hub, if required; the neighbours do not    | nothing: a site works without its hub
-///     hub, if required; no neighbour tells       | the cluster, until the previous system shows otherwise
+///     hub, if required; no neighbour tells       | the cluster, until the previous OS image shows otherwise
 ///
 /// Without Kubernetes, only the host's network, its agent, its stages and the hub count.
 ///

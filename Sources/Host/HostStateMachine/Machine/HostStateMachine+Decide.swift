@@ -248,7 +248,7 @@ extension HostStateMachine {
         switch progress.step {
         // An interrupted reset may have removed what Kubernetes needs to start.
         case .applying where progress.task.type == .reset: return nil
-        // A new system starts with the target's settings, which the step applies.
+        // A new OS image starts with the target's settings, which the step applies.
         case .applying where progress.newSlot == world?.booted: return nil
         // The previous configuration would undo an upgrade that has started.
         case .applying where progress.isUpgradingFromNewSlot || progress.isUpgradingFromNewImage: return nil

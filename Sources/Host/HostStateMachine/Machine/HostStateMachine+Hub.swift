@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// What a host needs the hub itself for: its task while it belongs to no cluster, and the test of whether a new system
+/// What a host needs the hub itself for: its task while it belongs to no cluster, and the test of whether a new OS image
 /// is to blame for not reaching the hub.
 extension HostStateMachine {
     /// Lets the hub's standalone task, or its withdrawal, take the place of the spec while no cluster wants the host.
@@ -20,9 +20,9 @@ extension HostStateMachine {
     }
 
     /// Ends the rollback from a system that did not reach the hub, when no neighbour could tell whether the hub was up.
-    /// The previous system reached the hub before the trial.
+    /// The previous OS image reached the hub before the trial.
     ///
-    ///     the previous system now           | so                     | then
+    ///     the previous OS image now           | so                     | then
     ///     reaches it within its grace period| the image is at fault  | Reverted, cause Host
     ///     does not                          | the hub is unreachable | the task starts again
     ///
@@ -42,7 +42,7 @@ extension HostStateMachine {
     private mutating func blameImageForHub(_ progress: TaskProgress) {
         var blamed = progress
         blamed.cause = .host
-        blamed.message += "; the previous system reached the hub before and after"
+        blamed.message += "; the previous OS image reached the hub before and after"
         let failure = progress.task.target.map { JournalEntry.failedImage(digest: $0.osDigest) }
         // Written twice, as in `rollBack`.
         if let failure { persist(failure) }

@@ -108,7 +108,7 @@ extension HostStateMachine {
         case .downloading where !progress.changesKubernetesImage: "fetching the OS image"
         case .downloading: "fetching the \(progress.newSlot == nil ? "Kubernetes image" : "Kubernetes and OS images")"
         case .writing: "copying the OS image to the spare slot"
-        case .importing where progress.task.type == .bootstrap: "preparing the new system"
+        case .importing where progress.task.type == .bootstrap: "preparing the new OS image"
         case .importing: "importing container images"
         case .prepared: progress.task.isStandalone ? "waiting for the hub" : "waiting for its turn"
         case .snapshotting: "saving a datastore snapshot before the upgrade"

@@ -58,7 +58,7 @@ extension HostStateMachine {
         guard let progress = record.current, !progress.step.isBeforeGate, progress.newSlot == booted,
             variables.committed != booted, variables[booted].isSuccessful
         else { return variables }
-        // The task has booted the previous system, and only the damaged copy recorded that its slot is on trial.
+        // The task has booted the previous OS image, and only the damaged copy recorded that its slot is on trial.
         return variables.trying(booted, tries: 0)
     }
 
@@ -198,7 +198,7 @@ extension HostStateMachine {
     }
 
     private mutating func bootLoaderFellBack(_ progress: TaskProgress) {
-        // Only the agent of the new system takes a task past its reboot.
+        // Only the agent of the new OS image takes a task past its reboot.
         let cause = failedBoot == .neverStarted && progress.step != .rebooting ? .restarted : failedBoot
         let slot = progress.newSlot?.rawValue ?? ""
         rollBack(.host, .bootFailed, "the boot loader fell back from slot \(slot): \(cause.text)")

@@ -74,7 +74,7 @@ extension HostStateMachine {
             rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
         case .clusterFailing(let findings) where findings.map(\.subject) == [HealthVerdict.hubSubject]:
             guard isOverLimit || isLeavingCluster else { return }
-            rollBack(.cluster, .hubUnreachable, "the new system did not reach the hub: \(findings[0].detail)")
+            rollBack(.cluster, .hubUnreachable, "the new OS image did not reach the hub: \(findings[0].detail)")
         case .clusterFailing(let findings):
             // The cluster that a host is leaving may no longer exist.
             if isOverLimit || isLeavingCluster {
@@ -93,7 +93,7 @@ extension HostStateMachine {
         }
     }
 
-    /// Rolls back a new system that fails even without Kubernetes. A host without a network would otherwise try to join
+    /// Rolls back a new OS image that fails even without Kubernetes. A host without a network would otherwise try to join
     /// forever, since its cluster seems to be unavailable.
     private mutating func enforceBootstrapDeadline(_ progress: TaskProgress) {
         guard progress.task.type == .bootstrap, progress.step == .applying, let world, world.isOnTrial,

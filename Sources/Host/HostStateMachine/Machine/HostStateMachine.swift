@@ -38,13 +38,13 @@ public import CorbelAPI
 ///     cluster failing           | wait, extends       | wait, extends    | rollback, Cluster
 ///     unknown                   | wait                | wait             | rollback, Cluster
 ///
-/// A host that is leaving its cluster rolls back as soon as the cluster fails. A new system has to reach the hub once
+/// A host that is leaving its cluster rolls back as soon as the cluster fails. A new OS image has to reach the hub once
 /// if the previous one did just before the reboot; see ``HealthVerdict``.
 ///
 /// Independently of the task, and before its next step, the host itself renews Kubernetes certificates that are about
 /// to expire because no task has renewed them.
 ///
-/// If the committed system no longer boots, the boot loader falls back to the other good slot. The commit does not
+/// If the committed OS image no longer boots, the boot loader falls back to the other good slot. The commit does not
 /// change, and the next boot tries the committed slot again, since power failures may have been the cause. The fallback
 /// slot is committed only by a task that targets it or overwrites the other slot.
 ///
@@ -58,7 +58,7 @@ public struct HostStateMachine: Sendable {
         /// How long a new slot must be continuously healthy before it is committed. Some systems fail soon after they
         /// first look healthy.
         public var trialPeriod = Defaults.trialPeriod
-        /// How soon after a rollback the previous system has to reach the hub to show that the hub was not down: three
+        /// How soon after a rollback the previous OS image has to reach the hub to show that the hub was not down: three
         /// heartbeats.
         public var hubGracePeriod: Duration = .seconds(75)
         /// How often the validation clock is written to the journal.

@@ -39,7 +39,7 @@ import CorbelAPI
 /// its cluster skips it and retries the task. A failure in `snapshotting` or earlier has changed nothing and needs no
 /// rollback. A repave that fails in `applying` is still in its committed slot, and its rollback starts with `undoing`.
 /// After a failure in `rebooting`, the rollback starts with `returning`. A host that was not bootstrapped skips
-/// `settling`, unless it has to find out there why its new system did not reach the hub.
+/// `settling`, unless it has to find out there why its new OS image did not reach the hub.
 struct StepSequence {
     var progress: TaskProgress
     var hasDatastoreMember: Bool

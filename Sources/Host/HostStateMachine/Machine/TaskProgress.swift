@@ -51,7 +51,7 @@ public struct TaskProgress: Sendable, Hashable {
     /// How many times in a row the new slot has been started without staying up.
     public var boots: Int
     public var clock: ValidationClock?
-    /// Whether the previous system reached the hub just before the reboot, and the new one has not reached it yet.
+    /// Whether the previous OS image reached the hub just before the reboot, and the new one has not reached it yet.
     public var awaitsHub = false
     /// The cause of the rollback.
     public var cause: HostTaskStatus.Cause?

@@ -8,7 +8,7 @@ public import HubSync
 public struct SessionState: Sendable {
     /// Why the host has no session; `nil` while it has one, and until its first attempt has failed.
     public var failure: StatusError?
-    /// Whether the host reaches the hub by itself. A session through a neighbour does not count: a new system that
+    /// Whether the host reaches the hub by itself. A session through a neighbour does not count: a new OS image that
     /// needs one is broken.
     public var reachability = HealthSignal.unknown
     /// What the hub last asked of the host; `nil` until it has said.

@@ -129,7 +129,7 @@ public struct AgentInstaller: Sendable {
         }
     }
 
-    /// Refuses a machine with a hub, a Corbel system or Kubernetes, and a path with files that a removal would delete.
+    /// Refuses a machine with a hub, a Corbel OS or Kubernetes, and a path with files that a removal would delete.
     private func checkIsUnused(_ path: String) async throws {
         guard !"\(path)/".hasPrefix("\(Self.data)/") else {
             throw EffectError(.invalid, "--path \(path): must be outside of \(Self.data), which becomes a link")

@@ -32,8 +32,8 @@ data_device=$(partition CORBEL_DATA)
 mkdir -p "$data"
 # A copy of a whole disk has the same IDs, and either of the two may start. An etcd member that returns with old data
 # can damage its whole cluster, so in this case even a good system does not start: at the first boot with a
-# copy, whoever put it in is still there. If the copy was there before, and a new system on trial is the first to notice
-# it, the restart leads back to the previous system.
+# copy, whoever put it in is still there. If the copy was there before, and a new OS image on trial is the first to notice
+# it, the restart leads back to the previous OS image.
 #
 # Only the disks of hosts are read, since any other disk may be broken and delay every boot.
 copies=$(disk=/sys/class/block; blkid --cache-file /dev/null --output device --match-token \
@@ -88,7 +88,7 @@ mount -o noatime "$data_device" "$data" || {
 
 # Only the agent can end a trial, so the machine restarts if the agent does not run for the validation timeout of its
 # task, which is the last one in the journal, but at least a minute. The agent removes /run/corbel-trial when it commits
-# the slot. After a fallback, the note in trial-boot tells the previous system how far this one got.
+# the slot. After a fallback, the note in trial-boot tells the previous OS image how far this one got.
 supervise_trial() {
     limit=$(grep -aos '"validateTimeoutSeconds":[0-9]*' "$data/journal" | sed -n '$s/.*://p')
     [ "${limit:=600}" -ge 60 ] || limit=60

@@ -113,7 +113,7 @@ public struct KubernetesImageBuilder: Sendable {
         let kubeadm = try await checkedRelease(in: tree)
         for unit in Self.units { try await tree.write(unit) }
         if let version = SemanticVersion(kubeadm.version), version.minor < 31, try await !tree.hasProgram(Self.crictl) {
-            writer.progress("kubeadm \(version) needs crictl: add it to \(source), unless the system has it")
+            writer.progress("kubeadm \(version) needs crictl: add it to \(source), unless the OS image has it")
         }
         return (kubeadm.pauseImage, kubeadm.images)
     }

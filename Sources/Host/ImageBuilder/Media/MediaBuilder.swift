@@ -23,7 +23,7 @@ public struct MediaBuilder: Sendable {
         let secureBootKeys: String?
 
         /// - Parameters:
-        ///   - system: The path of the system image for slot A.
+        ///   - system: The path of the OS image for slot A.
         ///   - trustedKeys: The keys that may sign images, besides the one that has signed `system`.
         ///   - secureBootKeys: The absolute path of the directory with the keys for Secure Boot.
         public init(
@@ -158,7 +158,7 @@ public struct MediaBuilder: Sendable {
         var keys: [String: String] = [:]
         for key in host.trustedKeys + [image.signerKey].compactMap(\.self) { keys[key.keyID] = try key.pem.text }
         if keys.isEmpty {
-            progress("warning: the system is not signed and there is no --trusted-key, so hosts will accept any image")
+            progress("warning: the OS image is not signed and there is no --trusted-key, so hosts will accept any image")
         }
         progress("building the boot loader")
         let secureBoot = secureBootKeys(of: host)

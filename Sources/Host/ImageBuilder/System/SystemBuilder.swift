@@ -3,7 +3,7 @@ import Effects
 import HostDisk
 import ImageFormat
 
-/// Builds a system image of a container image or a root tree (`docs/how-to/build-a-system.md`).
+/// Builds an OS image of a container image or a root tree (`docs/how-to/build-an-os-image.md`).
 public struct SystemBuilder: Sendable {
     private let writer: ImageWriter
     private let agent: String

@@ -38,7 +38,7 @@ enum HubPages {
                     HTML.fact("Name", status.host.name)
                     HTML.fact("Pairing code", status.pairingCode?.description ?? "")
                 }
-                if hasQRCode { image } else { HTML.paragraph("For a QR code, the system needs `qrencode`.") }
+                if hasQRCode { image } else { HTML.paragraph("For a QR code, the OS image needs `qrencode`.") }
                 if let url = status.approvalURL { HTML("p") { HTML.link(url, "Approve it in the console") } }
             }
         }
@@ -50,7 +50,7 @@ enum HubPages {
 
     private static func qrCode(_ context: LocalContext) async throws -> LocalResponse {
         guard let image = await context.host.qrCode(of: qrText(await context.host.status())) else {
-            throw StatusError(.notFound, "The system has no `qrencode`.")
+            throw StatusError(.notFound, "The OS image has no `qrencode`.")
         }
         return LocalResponse(body: .file(name: nil, type: "image/svg+xml", content: image))
     }

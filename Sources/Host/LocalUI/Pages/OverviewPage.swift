@@ -76,7 +76,7 @@ enum OverviewPage {
                 + "the host is the only one of its control plane, the cluster is lost.",
             "The host forgets its key and its hub, and reboots with the network settings of its user data.",
             "The hub is not told. There, remove the host from its pool and revoke it. It returns under a new name.",
-            "The system, the user data, cached images, the audit log and the files of workloads stay on the disk.",
+            "The OS image, the user data, cached images, the audit log and the files of workloads stay on the disk.",
         ]
         return .page("Reset this host") {
             form.html(submit: "Reset", style: .danger, cancel: LocalRoute.root) {

@@ -4,7 +4,7 @@ import Effects
 public import HostStateMachine
 import HostStorage
 
-/// Finds out whether the control-plane hosts of the site reach the hub. If they do and a new system does not, the
+/// Finds out whether the control-plane hosts of the site reach the hub. If they do and a new OS image does not, the
 /// system is at fault.
 public struct HubProbe: Sendable {
     /// Where a host tells its neighbours whether it reaches the hub, on the port of its cache.

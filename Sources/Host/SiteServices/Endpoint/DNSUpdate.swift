@@ -30,7 +30,7 @@ struct DNSUpdate: Sendable, Hashable {
             return "\(settings.server): \(result.failureReason.replacing(key.secret, with: "..."))"
         } catch let error as EffectError {
             guard error.code == .notFound else { return "\(settings.server): \(error.message)" }
-            return "the leader's system has no nsupdate; add the package bind9-dnsutils or bind-utils"
+            return "the leader's OS image has no nsupdate; add the package bind9-dnsutils or bind-utils"
         }
     }
 }

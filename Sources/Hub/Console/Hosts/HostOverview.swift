@@ -43,7 +43,7 @@ struct HostOverview {
             HTML.card("Inventory") { Self.inventory(of: host) }
             HTML.card("Identity", actions: frame.editButton("Edit labels", page: "labels")) { identity }
         }
-        HTML.card("System", actions: systemButton) {
+        HTML.card("OS image", actions: systemButton) {
             HTML.stack {
                 HostSlotCards(host: host).html
                 system
@@ -52,7 +52,7 @@ struct HostOverview {
         HTML.card("Conditions") { conditions }
     }
 
-    private var systemButton: HTML { isMember ? HTML() : frame.editButton("Set system", page: "system") }
+    private var systemButton: HTML { isMember ? HTML() : frame.editButton("Set OS image", page: "system") }
 
     private var registrationNotice: HTML {
         if host.state == .unapproved, let code = pairingCode {
@@ -82,8 +82,8 @@ struct HostOverview {
     /// Says what decides the host's system, and how far an installation is.
     private var system: HTML {
         guard let system = host.system, let condition = host.condition(.upToDate) else {
-            let source = host.consumerCluster.map { "The profile of `\($0)` sets the system of its members." }
-            return .detail(source ?? "No system is set: the host keeps this one until it joins a cluster.")
+            let source = host.consumerCluster.map { "The profile of `\($0)` sets the OS image of its members." }
+            return .detail(source ?? "No OS image is set: the host keeps this one until it joins a cluster.")
         }
         let state = condition.message.isEmpty ? condition.reason.rawValue : condition.message
         switch condition.status {

@@ -4,10 +4,10 @@ import HTML
 import Reports
 import WebUI
 
-/// Sets `spec.system` of a host that is no member of a cluster.
+/// Sets `spec.os` of a host that is no member of a cluster.
 enum HostSystemForm {
     private static let consequence =
-        "The host downloads the system into its other slot and reboots. It keeps the new system once that has a "
+        "The host downloads the OS image into its other slot and reboots. It keeps the new OS image once that has a "
         + "network and reaches the hub, and otherwise returns to the current one."
 
     static func page(_ context: PageContext) async throws -> any Page {
@@ -15,11 +15,11 @@ enum HostSystemForm {
         let host = frame.host
         let cluster = try await context.cluster(of: host)
         let systems = try await systems(in: host.namespace, context)
-        return frame.form("Set the system") {
+        return frame.form("Set the OS image") {
             if let cluster, !cluster.holdsInReserve(host.name) {
                 memberNotice(cluster)
             } else if systems.isEmpty, host.system == nil {
-                HTML.emptyState("No system to install", "Build one with `corbel image build`.", icon: .pack)
+                HTML.emptyState("No OS image to install", "Build one with `corbel image build`.", icon: .pack)
             } else {
                 HTML.notice(consequence)
                 form(context.form, frame, systems)
@@ -31,8 +31,8 @@ enum HostSystemForm {
         let (host, form) = (try await context.read(EdgeHost.self), context.form)
         let parts = form["system"].split(separator: ":", maxSplits: 1).map(String.init)
         guard parts.count == 2 else {
-            let removal = Write.patch(host.key, ["spec": ["system": .null]])
-            return Submission([removal], then: .redirect(ConsolePath.host(host), notice: "No system is set."))
+            let removal = Write.patch(host.key, ["spec": ["os": .null]])
+            return Submission([removal], then: .redirect(ConsolePath.host(host), notice: "No OS image is set."))
         }
         guard let timeout = Duration(goNotation: form["timeout"]) else {
             throw FormError("Write a duration such as `10m` or `1h30m`.", field: "timeout")
@@ -50,7 +50,7 @@ enum HostSystemForm {
     }
 
     private static func memberNotice(_ cluster: EdgeCluster) -> HTML {
-        let text = "Its profile sets the system of its members. Change that, or remove the host from its pool."
+        let text = "Its profile sets the OS image of its members. Change that, or remove the host from its pool."
         return .emptyState("The host belongs to \(cluster.name)", text, icon: .cluster) {
             HTML.button("Open the cluster", link: ConsolePath.cluster(cluster))
         }
@@ -60,8 +60,8 @@ enum HostSystemForm {
         let current = frame.host.system
         var fields = [
             form.select(
-                "system", "System", [Choice("", "None: keep what the host runs")] + systems,
-                value: current?.title ?? "", path: "spec.system"),
+                "system", "OS image", [Choice("", "None: keep what the host runs")] + systems,
+                value: current?.title ?? "", path: "spec.os"),
             form.text(
                 "timeout", "Time to become healthy",
                 value: (current?.validateTimeout ?? Defaults.validateTimeout).goNotation,

@@ -71,7 +71,7 @@ struct HostsPage: Page {
     private var addButton: HTML { .button("Add hosts", link: ConsolePath.registration, style: .primary, icon: .plus) }
 
     private var emptyAdvice: String {
-        "A host is a machine that runs Corbel's system and has registered here. "
+        "A host is a machine that runs Corbel's OS image and has registered here. "
             + (mayAdd ? "Install one, and it appears on this page." : "Ask your project's administrator to add one.")
     }
 
@@ -116,7 +116,7 @@ struct HostsPage: Page {
         columns.append(TableColumn("Name", sortedBy: \.name, cell: nameCell))
         columns.append(TableColumn("State", sortedBy: \.status.label, cell: stateCell))
         columns.append(TableColumn("Cluster", sortedBy: { $0.cluster ?? "" }, cell: Self.clusterCell))
-        columns.append(TableColumn("System", sortedBy: { $0.system ?? "" }, cell: Self.systemCell))
+        columns.append(TableColumn("OS image", sortedBy: { $0.system ?? "" }, cell: Self.systemCell))
         columns.append(TableColumn("Address", cell: { (row: HostRow) in row.address.map(HTML.code) ?? HTML.dash }))
         columns.append(TableColumn("Hardware", sortedBy: { $0.memoryBytes ?? 0 }, cell: { HTML.value($0.hardware) }))
         columns.append(TableColumn("Labels", cell: Self.labelsCell))

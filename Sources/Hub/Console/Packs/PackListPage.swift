@@ -25,7 +25,7 @@ struct PackListPage: Page {
 
     var title: String { "Packs" }
     var section: Section? { .packs }
-    var subtitle: String { "What the layers of profiles are built from: systems, Kubernetes, charts and manifests." }
+    var subtitle: String { "What the layers of profiles are built from: OS images, Kubernetes, charts and manifests." }
     var actions: HTML { isEmpty ? HTML() : uploads }
 
     var content: HTML {

@@ -2,7 +2,7 @@ import CorbelAPI
 import HTML
 import WebUI
 
-/// The system images that are or were quarantined.
+/// The OS images that are or were quarantined.
 enum QuarantinePage {
     static let path = Section.rollouts.path + "/quarantine"
 

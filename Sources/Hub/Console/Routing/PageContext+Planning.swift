@@ -12,6 +12,6 @@ extension PageContext {
         PlanningClient(server: Self.baseURL, http: http, registry: registry, time: services.time)
     }
 
-    /// The system images and Kubernetes images at the hub.
+    /// The OS images and Kubernetes images at the hub.
     var images: ImageCatalog { ImageCatalog(registry: registry) }
 }

@@ -48,7 +48,7 @@ extension Impact {
         case .serviceRestart: "Kubernetes components restart, one host at a time."
         case .rollingUpgrade: "Hosts are drained and Kubernetes is upgraded, one host at a time."
         case .reboot: "Hosts are drained and rebooted, one at a time."
-        case .repave: "Hosts are drained and boot the new system from their other slot, one at a time."
+        case .repave: "Hosts are drained and boot the new OS image from their other slot, one at a time."
         }
     }
 }

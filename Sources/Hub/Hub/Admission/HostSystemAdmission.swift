@@ -10,7 +10,7 @@ import OCI
 import Profiles
 import ResourceClient
 
-/// Resolves `spec.system` of an EdgeHost to an image with its digest, or rejects it.
+/// Resolves `spec.os` of an EdgeHost to an image with its digest, or rejects it.
 ///
 /// The host may pull that image, so users cannot set it themselves. It stays the same until the system is changed
 /// again, even if the pack or a tag is replaced.
@@ -30,7 +30,7 @@ struct HostSystemAdmission: AdmissionPlugin {
             system.image = try await image(of: system, for: host.inventory.architecture, request)
             if let quarantine = try await client.quarantine(of: [system.image ?? ""], in: host.namespace) {
                 let detail = "\(quarantine.message); \(quarantine.remedy)"
-                throw request.invalid([.invalid("spec.system", .string(system.title), detail)])
+                throw request.invalid([.invalid("spec.os", .string(system.title), detail)])
             }
         }
         host.system = system
@@ -40,23 +40,23 @@ struct HostSystemAdmission: AdmissionPlugin {
     private func problem(of system: HostSystem, on host: EdgeHost) async throws -> FieldError? {
         guard HostSystem.validateTimeouts.contains(system.validateTimeout) else {
             return .invalid(
-                "spec.system.validateTimeout", .string(system.validateTimeout.goNotation), "must be from 1m to 24h")
+                "spec.os.validateTimeout", .string(system.validateTimeout.goNotation), "must be from 1m to 24h")
         }
         guard host.inventory.installationPath == nil else {
-            return .forbidden("spec.system", "the host is in agent mode: update its system with that system's tools")
+            return .forbidden("spec.os", "the host is in agent mode: update its operating system with that system's own tools")
         }
         guard let name = host.consumerCluster else { return nil }
         let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: name)
         if cluster?.holdsInReserve(host.name) == true { return nil }
         return .forbidden(
-            "spec.system", "the host belongs to the EdgeCluster \(name), whose profile sets its system; change that")
+            "spec.os", "the host belongs to the EdgeCluster \(name), whose profile sets its OS image; change that")
     }
 
     private func image(
         of system: HostSystem, for architecture: Architecture?, _ request: AdmissionRequest
     ) async throws -> String {
         func invalid(_ detail: String) -> StatusError {
-            request.invalid([.invalid("spec.system", .string(system.title), detail)])
+            request.invalid([.invalid("spec.os", .string(system.title), detail)])
         }
         let project = request.object.namespace
         var options = ListOptions(namespace: project)
@@ -66,7 +66,7 @@ struct HostSystemAdmission: AdmissionPlugin {
             let versions = packs.map(\.version).sorted().joined(separator: ", ")
             throw invalid(
                 packs.isEmpty
-                    ? "the project has no operating-system pack of that name; see `corbel pack list`"
+                    ? "the project has no OS pack of that name; see `corbel pack list`"
                     : "the pack has no such version, only \(versions)")
         }
         let key = architecture == .arm64 ? "arm64Uri" : "uri"
@@ -74,7 +74,7 @@ struct HostSystemAdmission: AdmissionPlugin {
             throw invalid("options.system.\(key) in the pack's own values must name an image, without macros")
         }
         guard let digest = try await digest(of: reference, in: project) else {
-            throw invalid("the project has no system image \(uri); add it with `corbel image push`")
+            throw invalid("the project has no OS image \(uri); add it with `corbel image push`")
         }
         return reference.digest == nil ? "\(uri)@\(digest)" : uri
     }

@@ -5,7 +5,7 @@ import FleetRollouts
 import Forecasts
 import ResourceClient
 
-/// Refuses to approve, resume or retry an update that installs a quarantined system image.
+/// Refuses to approve, resume or retry an update that installs a quarantined OS image.
 struct QuarantineAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [ClusterUpdate.groupKind]
     let client: any ResourceClient

@@ -3,17 +3,17 @@ import ControlLoop
 import CorbelAPI
 import FleetRollouts
 
-/// Turns `spec.system` of an EdgeHost into a standalone task, and the host's reports into the condition `UpToDate`.
+/// Turns `spec.os` of an EdgeHost into a standalone task, and the host's reports into the condition `UpToDate`.
 ///
 ///     the host                                   task        UpToDate
-///     has no spec.system                         none        absent
+///     has no spec.os                         none        absent
 ///     belongs to a cluster, and is no spare      none        absent: the cluster's profile sets its system
 ///     has not started on a quarantined image     none        False
 ///     has not finished the task                  assigned    Unknown, with the phase, or what it waits for
 ///     has finished it, and runs the image        assigned    True
 ///     has failed, or fallen back since           assigned    False, with the reason
 ///
-/// A host runs a task once. It gets a new one when `spec.system` changes, and when a cluster releases it.
+/// A host runs a task once. It gets a new one when `spec.os` changes, and when a cluster releases it.
 struct HostSystemReconciler: Reconciler {
     let name = "host-system"
     var primary: GroupKind { EdgeHost.groupKind }
@@ -110,7 +110,7 @@ struct HostSystemReconciler: Reconciler {
         }
         let booted = host.slots.flatMap { $0.booted == .b ? $0.b : $0.a }
         guard booted?.digest == task.target?.osDigest else {
-            let message = "the system no longer boots, and the boot loader fell back to \(booted?.version ?? "another")"
+            let message = "the OS image no longer boots, and the boot loader fell back to \(booted?.version ?? "another")"
             return Condition(.upToDate, .isFalse, reason: .notUpToDate, message: message)
         }
         return Condition(.upToDate, .isTrue, reason: .upToDate)

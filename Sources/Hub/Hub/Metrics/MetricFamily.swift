@@ -36,7 +36,7 @@ enum MetricFamily: String, CaseIterable {
                 "Unix creation time of an update that is halted or pending approval."
             )
         case .rollouts: (["namespace", "rollout", "phase"], "1 for each fleet rollout that is not complete.")
-        case .quarantines: (["namespace", "quarantine"], "1 for each quarantined system image.")
+        case .quarantines: (["namespace", "quarantine"], "1 for each quarantined OS image.")
         case .certificates:
             (
                 ["namespace", "cluster", "certificate"],

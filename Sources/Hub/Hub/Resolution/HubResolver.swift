@@ -23,7 +23,7 @@ struct HubResolver: PlanningService {
     /// A resolution that is not pending.
     struct Outcome: Sendable, Equatable {
         var resolution: Resolution
-        /// What the tags of system images referred to.
+        /// What the tags of OS images referred to.
         var tags: [ResolutionRequest: EncodedResult] = [:]
         /// Whether the same input may have another outcome later, even if no tag moves.
         var isVolatile = false

@@ -168,7 +168,7 @@ struct RequestFulfiller: Sendable {
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {
         guard let image = ImageReference(reference) else { return .failure("\(reference) is not the name of an image") }
         guard let digest = try await registry.imageFile(image, of: type, in: project) else {
-            let noun = type == .systemImage ? "system image" : "Kubernetes image"
+            let noun = type == .systemImage ? "OS image" : "Kubernetes image"
             return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
         return .text(Array(digest.description.utf8))

@@ -38,7 +38,7 @@ public struct HostSlotCards {
                 : DisplayStatus(.success, "Booted", detail: "Updates never write to this slot.")
         }
         if slot == committed {
-            return DisplayStatus(.success, "Committed", detail: "The system that is known to work.")
+            return DisplayStatus(.success, "Committed", detail: "The OS image that is known to work.")
         }
         guard let content = content(of: slot) else {
             return DisplayStatus(.neutral, host.slots == nil ? "Not reported" : "Empty", detail: Self.target)
@@ -48,5 +48,5 @@ public struct HostSlotCards {
             : DisplayStatus(.warning, "Incomplete", detail: "It is being written, or writing was interrupted.")
     }
 
-    private static let target = "The next system is written here."
+    private static let target = "The next OS image is written here."
 }

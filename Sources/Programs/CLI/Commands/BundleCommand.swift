@@ -28,7 +28,7 @@ struct BundleCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Write a signed file with everything that profiles need.",
             discussion: """
-                The file has the profiles, their packs and charts, the system image, and the container images of the \
+                The file has the profiles, their packs and charts, the OS image, and the container images of the \
                 rendered layers and of Kubernetes, with their signatures. Images come from the hub, or else from \
                 their own registries. It has no clusters and no Secrets.
 

@@ -12,7 +12,7 @@ extension Host {
             commandName: "set-image", abstract: "Install an OS image on hosts that are in no cluster.",
             discussion: """
                 Each host downloads the pack's image, boots it from its other slot, and keeps it once it has a \
-                network and reaches the hub. Otherwise it returns to its previous system. The command changes one \
+                network and reaches the hub. Otherwise it returns to its previous OS image. The command changes one \
                 host after another, and stops at the first that fails. With --no-wait, it changes all at once.
 
                 This also works for the spares of a pool. The members of a cluster get their system from its profile.
@@ -35,7 +35,7 @@ extension Host {
 
         @Option(
             help: ArgumentHelp(
-                "How long a new system may take to become healthy, from 1m to 24h. (default: 10m)",
+                "How long a new OS image may take to become healthy, from 1m to 24h. (default: 10m)",
                 valueName: "duration"),
             transform: { try DurationArgument($0) })
         var validateTimeout = DurationArgument(Defaults.validateTimeout)
@@ -101,7 +101,7 @@ extension Host {
             let progress = context.progress
             let waiter = ObjectWaiter(
                 client: connection.client, time: context.time, progress: progress, timeout: waiting.limit,
-                awaited: "installed its system")
+                awaited: "installed its OS image")
             return try await waiter.wait(for: key) { object in
                 guard let object else { throw UserFacingError("\(name) was deleted") }
                 let host = EdgeHost(object)

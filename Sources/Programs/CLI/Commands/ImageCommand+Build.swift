@@ -64,7 +64,7 @@ extension ImageCommand {
 
         @Option(
             help: ArgumentHelp(
-                "A directory with system.asc, which signs the system for Secure Boot.", valueName: "directory"),
+                "A directory with system.asc, which signs the OS image for Secure Boot.", valueName: "directory"),
             completion: .directory)
         var secureBootKeys: String?
 
@@ -84,7 +84,7 @@ extension ImageCommand {
 
         func run(in context: CommandContext) async throws -> Int32 {
             guard geteuid() == 0 else {
-                throw UserFacingError("the files of a system must belong to root", hint: "run this command as root")
+                throw UserFacingError("the files of an OS image must belong to root", hint: "run this command as root")
             }
             let agent = try self.agent.map { context.absolute($0) } ?? Self.neighbouringAgent()
             guard try await context.files.exists(agent) else {

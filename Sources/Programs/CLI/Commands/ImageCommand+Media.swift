@@ -35,8 +35,8 @@ extension ImageCommand {
     /// What a new host gets.
     struct NewHostOptions: ParsableArguments, Sendable {
         @Option(
-            help: ArgumentHelp("The first system, from `corbel image build`.", valueName: "file"), completion: .file())
-        var system: String
+            help: ArgumentHelp("The first OS image, from `corbel image build`.", valueName: "file"), completion: .file())
+        var osImage: String
 
         @Option(
             help: ArgumentHelp(
@@ -48,7 +48,7 @@ extension ImageCommand {
         @Option(
             name: .customLong("trusted-key"),
             help: ArgumentHelp(
-                "A public key that may sign images, besides the one that has signed --system. May be repeated.",
+                "A public key that may sign images, besides the one that has signed --os-image. May be repeated.",
                 valueName: "file"),
             completion: .file())
         var trustedKeys: [String] = []
@@ -75,7 +75,7 @@ extension ImageCommand {
                 keys.append(try await context.key(path, kind: "public") { try SignatureVerifier(pem: $0) })
             }
             let host = MediaBuilder.Host(
-                system: context.absolute(system), userData: document, trustedKeys: keys,
+                system: context.absolute(osImage), userData: document, trustedKeys: keys,
                 secureBootKeys: secureBootKeys.map { context.absolute($0) })
             return (host, document)
         }
@@ -88,12 +88,12 @@ extension ImageCommand {
                 The ISO boots with BIOS and UEFI, as a CD or written to a USB stick. It installs its system on the \
                 machine's only empty disk. The host then registers, and downloads what its profile names.
 
-                  corbel image iso --system base.img --user-data hub.yaml --out installer.iso
+                  corbel image iso --os-image base.img --user-data hub.yaml --out installer.iso
 
                 With --push, the project's users can download it in the console, under the name of the file. Its \
                 user data may then have only `install`: the hub and the token come from each site's user data.
 
-                  corbel image iso --system base.img --out installer-1.0.0.iso --push
+                  corbel image iso --os-image base.img --out installer-1.0.0.iso --push
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -207,7 +207,7 @@ extension ImageCommand {
                 The disk boots with BIOS and UEFI. Any number of machines can be cloned from it before its first boot, \
                 in which each reads its cidata volume, names itself, and grows its data partition to its disk.
 
-                  corbel image disk --system debian.img --user-data hub.yaml --out vm.raw
+                  corbel image disk --os-image debian.img --user-data hub.yaml --out vm.raw
                 """)
 
         @OptionGroup var new: NewHostOptions
@@ -257,7 +257,7 @@ extension ImageCommand {
         @Argument(help: "The directory to write to.")
         var directory: String
 
-        @Argument(help: "The version of the system in slot A.")
+        @Argument(help: "The version of the OS image in slot A.")
         var version: String
 
         @Argument(help: "Its digest.")

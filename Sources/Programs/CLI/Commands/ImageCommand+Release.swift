@@ -7,7 +7,7 @@ import ResourceClient
 extension ImageCommand {
     struct Release: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End the quarantine of a system image, and resume the updates that it has paused.",
+            abstract: "End the quarantine of an OS image, and resume the updates that it has paused.",
             discussion: "  corbel get quarantines\n  corbel image release image-0123456789ab")
 
         @OptionGroup var options: GlobalOptions

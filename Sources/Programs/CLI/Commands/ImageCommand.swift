@@ -5,7 +5,7 @@ import Effects
 import OCI
 import Reports
 
-/// `corbel image`: the system images and container images of a project.
+/// `corbel image`: the OS images and container images of a project.
 struct ImageCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "image", abstract: "Build OS images and installers, and add images to the hub's registry.",
@@ -23,7 +23,7 @@ struct ImageCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add an image to the project's mirror, and print its name with its digest.",
             discussion: """
-                A system image or a Kubernetes image that was built with --no-push. Its name is in the file:
+                An OS image or a Kubernetes image that was built with --no-push. Its name is in the file:
 
                   corbel image push debian-1.0.0.img
 

@@ -18,7 +18,7 @@ struct Plan: TerminalCommand {
 
             With --rehearse, the change runs on a simulated cluster, with the same controllers and agent code as in \
             production. The forecast shows when each host is disrupted and for how long, and what would happen if a \
-            host did not come back, the new system did not boot, or the registry or the link were down.
+            host did not come back, the new OS image did not boot, or the registry or the link were down.
 
             Exit codes: 0 for no changes, 1 for failure, 2 for changes. If some clusters cannot be planned or \
             rehearsed, or their API server would refuse an object, the command shows all other results and exits \

@@ -16,7 +16,7 @@ struct ImageBuildOptions: ParsableArguments, Sendable {
         completion: .file())
     var out: String?
 
-    @Flag(help: "Mark the pack as a FIPS build. A system also boots in FIPS mode, and restricts sshd.")
+    @Flag(help: "Mark the pack as a FIPS build. An OS image also boots in FIPS mode, and restricts sshd.")
     var fips = false
 
     @Flag(help: "Only write the files, and do not connect to a hub.")

@@ -1,6 +1,6 @@
 import HostStateMachine
 
-/// How an operating-system image behaves on a host.
+/// How an OS image behaves on a host.
 enum ImageBehaviour: String, CaseIterable {
     case good
     /// It panics before the agent starts; the watchdog resets the machine.

@@ -34,8 +34,8 @@ public enum FaultScenario: Sendable, Hashable {
     public var text: String {
         switch self {
         case .hostStaysDown(let host): "\(host) does not come back"
-        case .imageDoesNotStart(let host): "the new system does not start on \(host)"
-        case .imageUnhealthy(let host): "the kubelet does not start on \(host) with the new system"
+        case .imageDoesNotStart(let host): "the new OS image does not start on \(host)"
+        case .imageUnhealthy(let host): "the kubelet does not start on \(host) with the new OS image"
         case .hostLost(let host, let other): "\(host) is lost while \(other) is down"
         case .evictedPodsNotReady(let workload): "evicted pods of \(workload) do not become ready again"
         case .newPodsNotReady(let workload): "the new pods of \(workload) do not start"

@@ -106,7 +106,7 @@ struct SimulatedUsers {
         requestNextSystem(at: site, in: &world)
     }
 
-    /// Requests the next system if the cluster is stuck without an open update, as after an abort.
+    /// Requests the next OS image if the cluster is stuck without an open update, as after an abort.
     private mutating func requestChangeIfStuck(at site: Int, in world: inout SimulatedWorld) {
         let cluster = world.clusterAtHub(site)
         let current = cluster.currentRevision
@@ -144,7 +144,7 @@ extension SimulatedWorld {
         }
     }
 
-    /// Whether the cluster's health says that a host has fallen back to its previous system.
+    /// Whether the cluster's health says that a host has fallen back to its previous OS image.
     fileprivate func hasFallenBack(at site: Int) -> Bool {
         let findings = clusterAtHub(site).health?.findings ?? []
         return findings.contains { $0.reason == .systemRolledBack }

@@ -69,7 +69,7 @@ extension SimulatedWorld {
         case .writeSlot: configuration.durations[.write, of: machines[host].name].range
         // The observed duration of `.write` already includes this step.
         case .prepareSlot: .milliseconds(100)...(.seconds(1))
-        // With a new system, the observed durations of its steps include those for Kubernetes.
+        // With a new OS image, the observed durations of its steps include those for Kubernetes.
         case .downloadKubernetes where replacesSystem(host), .prepareKubernetes where replacesSystem(host),
             .selectKubernetes:
             .milliseconds(100)...(.seconds(1))
@@ -126,7 +126,7 @@ extension SimulatedWorld {
             return isUp ? nil : HostFailure(.network, "the registry is unreachable")
         case .prepareSlot where !hasNewSystem(host),
             .runSteps(.upgradeKubernetes(_, _, fromNewSlot: true)) where !hasNewSystem(host):
-            return HostFailure(.io, "the other slot contains no complete system")
+            return HostFailure(.io, "the other slot contains no complete OS image")
         case .runSteps(.bootstrap):
             return joinBlocker(of: host)
         case .confirmQuorum: return etcdDowntimeCheck(of: host).blocker

@@ -33,7 +33,7 @@ enum ClusterCreation {
             title: title, start: ClusterEdit(creating: EdgeCluster(namespace: project, name: "")),
             steps: [NameStep(), VariableStep(), NewHostsStep(), NetworkStep()], action: "Create the cluster",
             consequences: [
-                "Each host installs the profile's system, which may reboot it, and then joins the cluster.",
+                "Each host installs the profile's OS image, which may reboot it, and then joins the cluster.",
                 "The cluster's name and network cannot be changed later.",
             ], destination: (nil, "The cluster is being created."))
     }

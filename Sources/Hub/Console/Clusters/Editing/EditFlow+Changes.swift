@@ -5,7 +5,7 @@ import WebUI
 // The changes to an existing cluster.
 extension EditFlow {
     private static let joining =
-        "Each new host installs the cluster's system, which may reboot it, and then joins. This needs no approval."
+        "Each new host installs the cluster's OS image, which may reboot it, and then joins. This needs no approval."
     private static let leaving = [
         "Each host that leaves is cordoned and drained, so its pods move to other hosts. This needs no approval.",
         "It is then reset, and becomes free for another cluster. Data on its disks stays there, and is not moved.",

@@ -39,7 +39,7 @@ struct PoolsTab {
             TableColumn("Host") { HTML.link(ConsolePath.host(cluster.object.namespace, $0), $0) },
             TableColumn("Role") { group.role(of: $0) },
             TableColumn("State") { (cluster.status(ofHost: $0) ?? hosts[$0]?.status)?.badge ?? HTML.dash },
-            TableColumn("System") { HTML.value(hosts[$0]?.system) },
+            TableColumn("OS image") { HTML.value(hosts[$0]?.system) },
             TableColumn("Address") { HTML.value(hosts[$0]?.address) },
             TableColumn("", isTrailing: true) { actions(on: $0, in: group.pool) },
         ]

@@ -64,7 +64,7 @@ public struct HealthStatus: NestedObject {
         /// A Node reports that it is not ready.
         case nodeNotReady = "NodeNotReady"
         /// A host's boot loader has fallen back to the previous slot.
-        case systemRolledBack = "SystemRolledBack"
+        case systemRolledBack = "OSImageRolledBack"
         /// A step of a stage has failed on a host.
         case stageFailed = "StageFailed"
         /// A component of a host's agent keeps failing.

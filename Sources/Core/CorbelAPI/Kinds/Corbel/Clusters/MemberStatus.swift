@@ -3,7 +3,7 @@ public struct MemberStatus: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>("name", "The host's name.", .length(0...253))
         public let isReady = Field<Bool>("ready", "Whether the host's Machine is ready.")
-        public let slots = Field<SlotStatus?>("slots", "The operating-system slots, without their digests.")
+        public let slots = Field<SlotStatus?>("slots", "The OS slots, without their digests.")
         public let datastoreRole = Field<DatastoreStatus.Role?>("datastoreRole", "The member's role in dqlite.")
         public let datastore = Field<DatastoreState?>("datastore", "The state of the host's member of the datastore.")
         public let datastoreUsage = Field<Int?>(

@@ -23,7 +23,7 @@ public struct EdgeHost: TypedResource, JSONView {
                 + "spare replaces it.",
             default: false, .immediate(because: "it stops changes"))
         public let system = Field<HostSystem?>(
-            "spec.system",
+            "spec.os",
             "The operating system that the host installs while it is no member of a cluster. The condition UpToDate "
                 + "shows the result.", .rolledOut)
         public let isRevoked = Field<Bool>(
@@ -41,11 +41,11 @@ public struct EdgeHost: TypedResource, JSONView {
         public let agentVersion = Field<String?>("status.agentVersion", "The version of the agent.")
         public let bootID = Field<String?>("status.bootID", "An ID that changes with every boot.")
         public let os = Field<BootedSystem>("status.os", "The booted operating system.", .extensible, .omitEmpty)
-        public let slots = Field<SlotStatus?>("status.slots", "The operating-system slots.")
+        public let slots = Field<SlotStatus?>("status.slots", "The OS slots.")
         public let assignedTask = Field<HostTask?>(
-            "status.assignedTask", "The task that installs `spec.system`, or that repairs the cluster. Set by the hub.")
+            "status.assignedTask", "The task that installs `spec.os`, or that repairs the cluster. Set by the hub.")
         public let observedRetries = Field<Int>(
-            "status.observedRetries", "The value of `spec.system.retries` when the installation was assigned.")
+            "status.observedRetries", "The value of `spec.os.retries` when the installation was assigned.")
         public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of the installation.")
         public let outage = Field<HostOutage?>(
             "status.outage", "Set once a control-plane host has found no working API server for two minutes.",
@@ -98,7 +98,8 @@ public struct EdgeHost: TypedResource, JSONView {
             .init("Cluster", field: Consumer.fields.name, in: fields.consumer),
             .init("OS", field: BootedSystem.fields.version, in: fields.os),
             .init("Slot", field: BootedSystem.fields.slot, in: fields.os),
-            .init("System", .hostSystem, "The system that is set for the host, and the state of its installation."),
+            .init(
+                "Desired OS", .hostSystem, "The OS image in `spec.os`, and the state of its installation.", wide: true),
             .init("Address", field: fields.address),
             .age,
             .init("Agent", field: fields.agentVersion, wide: true),
@@ -158,7 +159,7 @@ public struct EdgeHost: TypedResource, JSONView {
     /// Whether the machine has a certificate. A restored hub may know that only from its heartbeats.
     public var hasRegistered: Bool { self.certificateExpiry != nil || isTrue(.reachable) }
 
-    /// `spec.system` and the state of its installation, such as `edge-os:2.1.0 (Downloading)`; `nil` unless it applies.
+    /// `spec.os` and the state of its installation, such as `edge-os:2.1.0 (Downloading)`; `nil` unless it applies.
     public var systemSummary: String? {
         guard let system = self.system, let condition = condition(.upToDate) else { return nil }
         return "\(system.title) (\(condition.reason))"

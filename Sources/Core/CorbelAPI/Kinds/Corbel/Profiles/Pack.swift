@@ -27,7 +27,7 @@ public struct Pack: TypedResource, JSONView {
             "spec.dependencies", "Constraints on the other packs of a cluster.", .count(0...128), .omitEmpty)
         public let resources = Field<PackResources?>("spec.resources", "What the pack needs in a cluster at least.")
         public let osRelease = Field<String?>(
-            "spec.osRelease", "The Linux distribution in a system image, such as `debian-12`, for the support matrix.",
+            "spec.osRelease", "The Linux distribution in an OS image, such as `debian-12`, for the support matrix.",
             .length(1...64))
         public let kubernetesVersions = Field<[String]>(
             "spec.kubernetesVersions",

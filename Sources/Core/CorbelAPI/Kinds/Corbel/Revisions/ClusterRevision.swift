@@ -22,8 +22,8 @@ public struct ClusterRevision: TypedResource, JSONView {
         public let arm64KubernetesImage = Field<String?>(
             "spec.arm64KubernetesImage", "The resolved value of `options.kubernetes.arm64Uri`, for ARM64 hosts.")
         private let os = FieldSchema("spec.os", "The operating system.", .required)
-        public let osPack = Field<String>("spec.os.pack", "The name of the operating-system pack.", .required)
-        public let osVersion = Field<String>("spec.os.version", "The version of the operating-system pack.", .required)
+        public let osPack = Field<String>("spec.os.pack", "The name of the OS pack.", .required)
+        public let osVersion = Field<String>("spec.os.version", "The version of the OS pack.", .required)
         public let osImage = Field<String>(
             "spec.os.image", "The image: the resolved value of `options.system.uri`, or `NA` in agent mode.", .required)
         public let arm64OSImage = Field<String?>(
@@ -84,7 +84,7 @@ public struct ClusterRevision: TypedResource, JSONView {
     /// Whether the hosts keep the operating system that they have.
     public var isAgentMode: Bool { self.osImage == AgentMode.systemURI }
 
-    /// The system images of all architectures.
+    /// The OS images of all architectures.
     public var systemImages: [String] { isAgentMode ? [] : [self.osImage, self.arm64OSImage].compactMap { $0 } }
 
     /// The Kubernetes images of all architectures.
@@ -99,7 +99,7 @@ public struct ClusterRevision: TypedResource, JSONView {
         }
     }
 
-    /// The effective values of the operating-system layer.
+    /// The effective values of the OS layer.
     public var osValues: JSONValue { layer(.os)?.values ?? [:] }
     /// The effective values of the Kubernetes layer.
     public var kubernetesValues: JSONValue { layer(.k8s)?.values ?? [:] }

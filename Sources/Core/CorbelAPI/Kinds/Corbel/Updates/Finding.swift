@@ -62,11 +62,11 @@ public struct Finding: NestedObject {
         case quorumAtRisk = "QuorumAtRisk"
         /// A new cluster has three or more control-plane hosts, but no `controlPlaneEndpoint`.
         case endpointMissing = "EndpointMissing"
-        /// A host has to download a system image that the hub does not have.
+        /// A host has to download an OS image that the hub does not have.
         case imageMissing = "ImageMissing"
         /// The same for the Kubernetes image.
         case kubernetesImageMissing = "KubernetesImageMissing"
-        /// The system image is quarantined in the project.
+        /// The OS image is quarantined in the project.
         case imageQuarantined = "ImageQuarantined"
         /// The profile does not suit a host's architecture, or the way in which its agent is installed.
         case platformMismatch = "PlatformMismatch"

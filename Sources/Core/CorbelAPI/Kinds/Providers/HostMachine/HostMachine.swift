@@ -26,7 +26,7 @@ public struct HostMachine: TypedResource, JSONView {
         public let addresses = Field<[MachineAddress]>(
             "status.addresses", "The addresses of the host.", .count(0...100), .omitEmpty)
         public let running = Field<HostState?>("status.running", "What the host runs.")
-        public let slots = Field<SlotStatus?>("status.slots", "The operating-system slots.")
+        public let slots = Field<SlotStatus?>("status.slots", "The OS slots.")
         public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of the current task.")
         public let failedImages = Field<[String]>(
             "status.failedImages",

@@ -18,7 +18,7 @@ public struct HostSettings: NestedObject {
         public let distribution = Field<String>("distribution", "The Kubernetes distribution.")
         public let kubernetesVersion = Field<String>("kubernetesVersion", "The Kubernetes version.")
         public let values = Field<JSONValue>("values", "The values of the Kubernetes layer.", ifAbsent: [:])
-        public let osValues = Field<JSONValue>("osValues", "The values of the operating-system layer.", ifAbsent: [:])
+        public let osValues = Field<JSONValue>("osValues", "The values of the OS layer.", ifAbsent: [:])
         public let userData = Field<JSONValue?>("userData", "The cluster's user data.")
         public let sshAuthorizedKeys = Field<[String]>("sshAuthorizedKeys", "The keys of root.", .omitEmpty)
         public let site = Field<SiteProperties>("site", "The cluster's site properties, with credentials.", .omitEmpty)

@@ -4,7 +4,7 @@ public struct HostState: NestedObject {
         public let revision = Field<String>("revision", "The ClusterRevision whose settings apply.")
         public let osVersion = Field<String>("osVersion", "The version of the operating system.")
         public let osImage = Field<String>(
-            "osImage", "The operating-system image: a reference that the agent can download.")
+            "osImage", "The OS image: a reference that the agent can download.")
         public let osDigest = Field<String>("osDigest", "The digest of the image.")
         public let kubernetesVersion = Field<String>(
             "kubernetesVersion", "The Kubernetes version, without a leading v.")
@@ -51,6 +51,6 @@ public struct HostState: NestedObject {
     /// The state on each architecture.
     public var variants: [HostState] { Architecture.allCases.map { on($0) } }
 
-    /// Whether a digest is that of the system image of any architecture.
+    /// Whether a digest is that of the OS image of any architecture.
     public func hasSystem(_ digest: String) -> Bool { digest == self.osDigest || digest == on(.arm64).osDigest }
 }

@@ -47,7 +47,7 @@ extension HostTaskStatus {
         case notHealthy = "NotHealthy"
         /// The cluster did not become healthy in time.
         case clusterNotHealthy = "ClusterNotHealthy"
-        /// The new system did not reach the hub, although the previous one did.
+        /// The new OS image did not reach the hub, although the previous one did.
         case hubUnreachable = "HubUnreachable"
         /// The host's health was still unknown at the hard limit.
         case healthUnknown = "HealthUnknown"

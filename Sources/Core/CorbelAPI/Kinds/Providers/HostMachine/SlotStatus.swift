@@ -1,4 +1,4 @@
-/// The operating-system slots of a host: `HostMachine.status.slots`.
+/// The OS slots of a host: `HostMachine.status.slots`.
 public struct SlotStatus: NestedObject {
     public final class Fields: Sendable {
         public let booted = Field<Slot?>("booted", "The booted slot.")

@@ -2,7 +2,7 @@
 public struct InstanceTemplate: NestedObject {
     public final class Fields: Sendable {
         public let image = Field<String>(
-            "image", "The provider's name for a disk with Corbel's system.", .length(1...1024), .required)
+            "image", "The provider's name for a disk with Corbel's OS image.", .length(1...1024), .required)
         public let network = Field<String>(
             "network", "The provider's name for the network or subnet.", .length(1...1024), .required)
         public let cpus = Field<Int?>("cpus", "The number of processors.", .range(1...1024))
