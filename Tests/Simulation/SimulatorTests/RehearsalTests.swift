@@ -624,6 +624,14 @@ struct RehearsalTests {
         #expect(down == ["m2", "m3", "t1", "t2"], "m1 has the desired system already")
     }
 
+    @Test("The revert of an update that no host has kept is safe")
+    func revertsToWhatRuns() throws {
+        let (rehearsal, _) = try rehearsal(of: revision(3))
+        for run in [rehearsal.run(1)] + rehearsal.scenarios.map(rehearsal.run) {
+            #expect(run.ending == .completes && run.apiDowntime == .zero && run.workloadsDown.isEmpty)
+        }
+    }
+
     @Test("A slow registry delays the rollout, and a lost link does not stop it")
     func survivesRegistryAndLinkOutages() throws {
         let (rehearsal, _) = try rehearsal(of: revision(2, os: "6.0.0"))

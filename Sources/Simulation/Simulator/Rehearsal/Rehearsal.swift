@@ -148,6 +148,12 @@ public struct Rehearsal: Sendable {
         world.timeline?.isTimed = scenario == nil
         // Force a recount of pods, so that the timeline has the initial state.
         world.sites[0].countedAt = nil
+        // The revert of an update whose only host has rolled back: the cluster runs its target already.
+        guard !change.origins.isEmpty || change.from.content != change.to.content else {
+            var run = RehearsedRun(of: world, from: world.now, to: world.now)
+            run.ending = .completes
+            return run
+        }
         let approval = world.requestRevision(change.origins.count + 1) {
             if let scenario { $0.prepare(scenario, digest: change.to.hostState.osDigest) }
         }
