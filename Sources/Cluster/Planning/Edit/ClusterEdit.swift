@@ -88,9 +88,17 @@ public struct ClusterEdit: Sendable {
             if let secret { try await client.delete(secret.key) }
             throw error
         }
-        guard var owned = secret else { return }
-        owned.ownerReferences = [OwnerReference(to: created, isController: false)]
-        _ = try await client.update(owned, subresource: nil, WriteOptions(fieldManager: Self.fieldManager))
+        if var owned = secret {
+            owned.ownerReferences = [OwnerReference(to: created, isController: false)]
+            _ = try await client.update(owned, subresource: nil, WriteOptions(fieldManager: Self.fieldManager))
+        }
+        // The user's next step may be `corbel apply` with the cluster's YAML. If this write fails, that command reports
+        // a conflict and its remedy; the cluster exists in any case.
+        _ = try? await client.amend(created.key) { object in
+            let applied = ManagedFields.transferring(
+                creationBy: Self.fieldManager, to: ObjectApplier.fieldManager, in: object)
+            return ["metadata": ["managedFields": applied.json["metadata", "managedFields"] ?? []]]
+        }
     }
 
     private var secretKey: ObjectKey {

@@ -27,6 +27,18 @@ extension ManagedFields {
         if kept.isEmpty { entries.remove(at: updater) }
         return setting(entries, in: object)
     }
+
+    /// Returns a new object as if `applier` had applied the fields with which `manager` has created it.
+    public static func transferring(
+        creationBy manager: String, to applier: String, in object: Unstructured
+    ) -> Unstructured {
+        var entries = entries(of: object)
+        guard !entries.contains(where: { $0.operation == .apply }),
+            let index = entries.firstIndex(where: { $0.manager == manager && $0.subresource.isEmpty })
+        else { return object }
+        (entries[index].manager, entries[index].operation) = (applier, .apply)
+        return setting(entries, in: object)
+    }
 }
 
 extension FieldSet {
