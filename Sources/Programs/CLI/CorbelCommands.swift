@@ -14,7 +14,8 @@ public enum CorbelCommands {
         CommandGroup(
             name: "Cluster",
             subcommands: [
-                ClusterCommand.self, RolloutCommands.self, FleetCommand.self, SnapshotCommand.self, AlertCommand.self,
+                ClusterCommand.self, TemplateCommand.self, RolloutCommands.self, FleetCommand.self,
+                SnapshotCommand.self, AlertCommand.self,
                 ReceiverCommand.self,
             ]),
         CommandGroup(name: "Host", subcommands: [Host.self, InstallerCommand.self, Token.self, AgentModeCommand.self]),

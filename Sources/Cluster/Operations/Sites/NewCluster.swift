@@ -1,5 +1,6 @@
 public import CorbelAPI
 import Planning
+import Reports
 public import ResourceClient
 
 /// The few choices from which a cluster is made without YAML.
@@ -7,6 +8,8 @@ public struct NewCluster: Sendable {
     public var name: String
     /// The first hosts form the control plane, and the others become workers.
     public var hosts: [String]
+    /// The name of a ClusterTemplate, which then decides the pools. The other choices override the template.
+    public var template: String?
     /// The number of control-plane hosts; `nil` for three, or for one if there are fewer hosts.
     public var controlPlaneSize: Int?
     /// The virtual IP or the DNS name of the API server.
@@ -19,6 +22,7 @@ public struct NewCluster: Sendable {
     public var labels: [String: String] = [:]
     public var podCIDR: String?
     public var serviceCIDR: String?
+    public var isAirGapped = false
 
     public init(name: String, hosts: [String]) {
         self.name = name
@@ -29,22 +33,31 @@ public struct NewCluster: Sendable {
     ///
     /// - Throws: `UserFacingError` if a profile does not exist, or if it is not clear which one is meant.
     public func cluster(in project: String, _ client: any ResourceClient) async throws -> EdgeCluster {
-        let catalog = try await ProfileCatalog(in: project, of: client)
-        let chosen = profiles.isEmpty ? [try catalog.onlyBaseProfile()] : try profiles.map(catalog.profile)
         var cluster = EdgeCluster(namespace: project, name: name)
-        cluster.profiles = chosen.map { profile in
-            ProfileReference {
-                $0.name = profile.profileName
-                $0.version = profile.version
-            }
-        }
-        if !labels.isEmpty { cluster.labels = labels }
-        if !variables.isEmpty { cluster.json["spec", "variables"] = JSONValue(variables) }
-        if !secrets.isEmpty { cluster.variablesFrom = secrets.map { name in SecretName { $0.name = name } } }
-        cluster.json["spec", "network", "controlPlaneEndpoint", "host"] = endpoint.map { .string($0) }
-        cluster.json["spec", "network", "podCIDR"] = podCIDR.map { .string($0) }
-        cluster.json["spec", "network", "serviceCIDR"] = serviceCIDR.map { .string($0) }
         cluster.pools = pools
+        if let template {
+            guard let found = try await client.find(ClusterTemplate.self, namespace: project, name: template) else {
+                throw UserFacingError(
+                    "the project \(project) has no template \(template)",
+                    hint: "`corbel template list -n \(project)` shows those that exist")
+            }
+            cluster = found.draft(named: name)
+            cluster.pools = try found.pools(with: hosts)
+        } else if profiles.isEmpty {
+            cluster.use(try await ProfileCatalog(in: project, of: client).onlyBaseProfile())
+        }
+        try await cluster.add(profiles: profiles, variables: variables, secrets: secrets, with: client)
+        if !labels.isEmpty { cluster.labels.merge(labels) { $1 } }
+        if let endpoint { cluster.json["spec", "network", "controlPlaneEndpoint", "host"] = .string(endpoint) }
+        if let podCIDR { cluster.json["spec", "network", "podCIDR"] = .string(podCIDR) }
+        if let serviceCIDR { cluster.json["spec", "network", "serviceCIDR"] = .string(serviceCIDR) }
+        if isAirGapped { cluster.isAirGapped = true }
+        let needsEndpoint = cluster.pools.contains { $0.role == .controlPlane && $0.hosts.count > 1 }
+        guard !needsEndpoint || cluster.network?.controlPlaneEndpoint?.host != nil else {
+            throw UserFacingError(
+                "--endpoint: is required, so that the API server stays reachable if a host fails",
+                hint: "pass a free IP address of the hosts' network")
+        }
         return cluster
     }
 

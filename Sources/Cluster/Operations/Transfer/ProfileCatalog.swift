@@ -1,6 +1,6 @@
 public import CorbelAPI
 import Reports
-import ResourceClient
+public import ResourceClient
 
 /// The profiles and packs of a project, as they are written for another hub.
 struct ProfileCatalog {
@@ -23,7 +23,7 @@ struct ProfileCatalog {
         guard let first = named.first else {
             throw UserFacingError(
                 "there is no profile \"\(text)\" in the namespace \(namespace)",
-                hint: "`corbel get clusterprofiles -n \(namespace)` lists those that exist")
+                hint: "`corbel profile list -n \(namespace)` lists those that exist")
         }
         throw UserFacingError(
             "\(text): the profile has the versions \(named.map(\.version).sorted().joined(separator: ", "))",
@@ -78,7 +78,13 @@ struct ProfileCatalog {
 }
 
 extension ResourceClient {
-    func existingCluster(_ name: String, in namespace: String) async throws -> EdgeCluster {
+    /// Returns the profile that `NAME` or `NAME:VERSION` stands for, or throws `UserFacingError`.
+    public func profile(_ text: String, in namespace: String) async throws -> ClusterProfile {
+        try await ProfileCatalog(in: namespace, of: self).profile(text)
+    }
+
+    /// Returns a cluster, or throws `UserFacingError` if there is none of that name.
+    public func existingCluster(_ name: String, in namespace: String) async throws -> EdgeCluster {
         guard let cluster = try await find(EdgeCluster.self, namespace: namespace, name: name) else {
             throw UserFacingError.noCluster(name, in: namespace)
         }
@@ -96,6 +102,7 @@ extension JSONValue {
         for field in ["labels", "annotations"] {
             var entries = self["metadata", field]?.stringMap ?? [:]
             entries["kubectl.kubernetes.io/last-applied-configuration"] = nil
+            entries[Sharing.annotation] = nil
             if !entries.isEmpty { json["metadata", field] = JSONValue(entries) }
         }
         return json

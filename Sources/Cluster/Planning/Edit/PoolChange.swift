@@ -64,6 +64,15 @@ public enum PoolChange: Sendable, Hashable {
     }
 }
 
+extension EdgeCluster {
+    /// Makes changes to the pools, in order.
+    ///
+    /// - Throws: As ``PoolChange/applied(to:)`` does.
+    public mutating func apply(_ changes: [PoolChange]) throws {
+        self.pools = try changes.reduce(self.pools) { try $1.applied(to: $0) }
+    }
+}
+
 extension HostPool {
     /// Creates a pool in which all hosts are active.
     public init(name: String, role: Role, hosts: [String]) {

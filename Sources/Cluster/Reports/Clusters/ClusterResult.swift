@@ -53,3 +53,10 @@ public struct ClusterResult: Sendable, Hashable {
         }
     }
 }
+
+extension ClusterResult {
+    /// The name of the update that waits for approval, if there is one.
+    public var pendingUpdate: String? {
+        if case .pendingApproval(let name)? = outcome { name } else { nil }
+    }
+}

@@ -16,7 +16,9 @@ extension ClusterCommand {
                 become workers. All hosts run workloads. You cannot change the endpoint and the address ranges later.
                   corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10
                   corbel cluster create kiosk --hosts d --profile tills --set lanes=2
-                  corbel cluster create shop-2 --hosts e --print > shop-2.yaml
+                  corbel cluster create shop-2 --template shop --hosts e,f,g \\
+                    --endpoint 192.0.2.20
+                  corbel cluster create shop-3 --hosts h --print > shop-3.yaml
                 """)
 
         @OptionGroup var edit: ClusterEditOptions
@@ -24,8 +26,13 @@ extension ClusterCommand {
         @Argument(help: "The name of the new cluster.")
         var name: String
 
-        @Option(help: ArgumentHelp("The hosts, separated by commas.", valueName: "hosts"), completion: .hosts)
-        var hosts: String
+        @Option(help: ArgumentHelp("The hosts, separated by commas.", valueName: "hosts"), completion: .freeHosts)
+        var hosts = ""
+
+        @Option(
+            help: ArgumentHelp("A template with the profiles, pools and policies.", valueName: "name"),
+            completion: .templates)
+        var template: String?
 
         @Option(
             help: ArgumentHelp(
@@ -43,17 +50,7 @@ extension ClusterCommand {
         @Option(help: ArgumentHelp("How many of the hosts form the control plane: 1, 3 or 5.", valueName: "number"))
         var controlPlane: Int?
 
-        @Option(
-            name: .customLong("set"),
-            help: ArgumentHelp("The value of a variable of the profiles. May be repeated.", valueName: "name=value"),
-            transform: KeyValueArgument.init)
-        var variables: [KeyValueArgument] = []
-
-        @Option(
-            name: .customLong("variables-from"),
-            help: ArgumentHelp("A Secret with the values of sensitive variables. May be repeated.", valueName: "secret")
-        )
-        var secrets: [String] = []
+        @OptionGroup var variables: VariableOptions
 
         @Option(
             name: .customLong("label"), help: ArgumentHelp("A label. May be repeated.", valueName: "key=value"),
@@ -68,26 +65,37 @@ extension ClusterCommand {
             help: ArgumentHelp("(default: \(Defaults.serviceCIDR))", valueName: "range"))
         var serviceCIDR: String?
 
+        @Flag(help: "The site reaches no registry but the hub's, so an image that the hub lacks blocks a plan.")
+        var airGapped = false
+
+        @OptionGroup var newHosts: NewHostOptions
+
         private var hostNames: [String] { hosts.split { $0 == "," || $0.isWhitespace }.map(String.init) }
 
         func validate() throws {
             let count = hostNames.count
-            guard count > 0 else { throw ValidationError("--hosts: must name a host; see `corbel host list`") }
+            guard template == nil || controlPlane == nil else {
+                throw ValidationError("--control-plane: cannot be combined with --template, which has the pools")
+            }
+            guard count > 0 || template != nil else {
+                throw ValidationError("--hosts: must name a host; see `corbel host list`")
+            }
             if let controlPlane, ![1, 3, 5].contains(controlPlane) || controlPlane > count {
                 throw ValidationError(
                     "--control-plane: \(controlPlane) must be 1, 3 or 5, and at most the \(count) of --hosts")
-            }
-            guard endpoint != nil || controlPlane ?? count < 3 else {
-                throw ValidationError("--endpoint: is required, so that the API server stays reachable if a host fails")
             }
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
             var new = NewCluster(name: name, hosts: hostNames)
             (new.controlPlaneSize, new.endpoint, new.profiles) = (controlPlane, endpoint, profiles)
-            (new.variables, new.secrets, new.labels) = (variables.dictionary, secrets, labels.dictionary)
+            (new.variables, new.secrets, new.labels) = (
+                variables.values.dictionary, variables.secrets, labels.dictionary
+            )
+            (new.template, new.isAirGapped) = (template, airGapped)
             (new.podCIDR, new.serviceCIDR) = (podCIDR, serviceCIDR)
-            return try await edit.run("Create \(name)?", in: context) { connection in
+            return try await edit.run("Create \(name)?", awaitsHosts: newHosts.allowUnregistered, in: context) {
+                connection in
                 let (client, project) = (connection.client, connection.namespace)
                 if !edit.prints, try await client.find(EdgeCluster.self, namespace: project, name: name) != nil {
                     throw UserFacingError(

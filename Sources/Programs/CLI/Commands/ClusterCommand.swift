@@ -17,7 +17,8 @@ struct ClusterCommand: ParsableCommand {
               corbel cluster list
             """,
         subcommands: [
-            Create.self, List.self, AddHost.self, RemoveHost.self, ReplaceHost.self, SiteKubeconfig.self, Check.self,
+            Create.self, List.self, AddHost.self, RemoveHost.self, ReplaceHost.self, AddProfile.self,
+            RemoveProfile.self, SiteKubeconfig.self, Check.self,
             SupportBundleCommand.self, Export.self, RestoreCluster.self, Move.self, RotateCA.self,
             ForceDetachCommand.self, Definition.self,
         ])
@@ -26,7 +27,7 @@ struct ClusterCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List clusters with their phase and health.", discussion: "  corbel cluster list -o wide")
 
-        @OptionGroup var options: GlobalOptions
+        @OptionGroup var options: ListingOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.list(EdgeCluster.groupKind, "clusters", options)

@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Operations
 import Planning
 import Reports
 import ResourceClient
@@ -27,9 +28,13 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
 
     /// Shows the plan of an edit, has it confirmed, makes the edit, and waits until the cluster is healthy.
     ///
-    /// - Parameter removesHost: Whether the edit needs a confirmation even if there is no terminal.
+    /// If the edit causes an update, the confirmation approves that update too.
+    ///
+    /// - Parameters:
+    ///   - removes: Whether the edit removes something, and so needs a confirmation even if there is no terminal.
+    ///   - awaitsHosts: Whether the edit may name hosts that have not registered yet.
     func run(
-        _ question: String, removesHost: Bool = false, in context: CommandContext,
+        _ question: String, removes: Bool = false, awaitsHosts: Bool = false, in context: CommandContext,
         prepare: (Connection) async throws -> ClusterEdit
     ) async throws -> Int32 {
         try await context.connected(options) { connection in
@@ -43,21 +48,31 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
                 plan.failures.forEach(context.show)
                 return plan.failures.isEmpty ? 0 : 1
             }
-            try Self.requireFreeHosts(in: plan, of: edit, areRegistered: removesHost)
+            try Self.requireFreeHosts(in: plan, of: edit, areRegistered: !awaitsHosts)
             guard !dryRun, plan.failures.isEmpty else {
                 context.terminal.writeResult(options.output.render(plan.report, text: plan.text))
                 plan.failuresBelowText.forEach(context.show)
                 return plan.failures.isEmpty ? 0 : 1
             }
             context.progress.event(plan.text.trimmingLineEnd)
-            try await confirm(question, isRequired: removesHost, context)
+            try await confirm(question, isRequired: removes, context)
             try await edit.apply(with: connection.client)
             var report = ApplyReport()
+            let deadline = context.time.uptime + waiting.limit
             if !waiting.doesNotWait {
-                let deadline = context.time.uptime + waiting.limit
-                report.clusters = [
-                    try await context.waitForCluster(edit.cluster.key, connection.client, until: deadline)
-                ]
+                let result = try await context.waitForCluster(edit.cluster.key, connection.client, until: deadline)
+                // Nobody has looked at the plan, so it must not include a change that was waiting for approval.
+                let isOwn = yes || context.terminal.isInteractive || edit.original?.runsDesiredRevision == true
+                if isOwn, edit.hasChanges,
+                    let update = try await Self.update(awaitedIn: result, of: edit, plan, connection.client)
+                {
+                    let approval = Approval(by: connection.user, time: context.time.now, allowsDowntime: false)
+                    try await context.approve(planned: update, approval, connection.client, timeout: waiting.limit)
+                    return try await context.follow(update, to: .completion, connection.client, options, waiting)
+                }
+                report.clusters = [result]
+            } else if let original = edit.original, original.pools == edit.cluster.pools, edit.hasChanges {
+                context.progress.event("with --no-wait, the update still needs `corbel approve \(original.name)`")
             }
             let action = edit.original == nil ? "created" : "configured"
             let text = "edgecluster.\(APIGroup.corbel)/\(edit.cluster.name) \(action)\n" + report.text
@@ -66,25 +81,33 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
         }
     }
 
-    /// Runs a change of a cluster's pools.
+    /// Runs a change of an existing cluster.
     func run(
-        _ question: String, removesHost: Bool = false, on name: String, in context: CommandContext,
-        changes: ([HostPool]) throws -> [PoolChange]
+        _ question: String, removes: Bool = false, awaitsHosts: Bool = false, on name: String,
+        in context: CommandContext, change: (inout EdgeCluster, KubeClient) async throws -> Void
     ) async throws -> Int32 {
-        try await run(question, removesHost: removesHost, in: context) { connection in
-            let project = connection.namespace
-            guard let cluster = try await connection.client.find(EdgeCluster.self, namespace: project, name: name)
-            else {
-                throw UserFacingError.noCluster(name, in: project)
-            }
-            var edit = ClusterEdit(changing: cluster)
-            edit.cluster.pools = try changes(cluster.pools).reduce(cluster.pools) { try $1.applied(to: $0) }
+        try await run(question, removes: removes, awaitsHosts: awaitsHosts, in: context) { connection in
+            var edit = ClusterEdit(
+                changing: try await connection.client.existingCluster(name, in: connection.namespace))
+            try await change(&edit.cluster, connection.client)
             return edit
         }
     }
 
-    /// Refuses a new host that belongs to another cluster. A host may be added before it has registered, unless it
-    /// takes another's place.
+    /// Returns the update that a change of profiles has caused, if it leads to the revision that the user has seen.
+    /// Downtime needs `corbel approve --downtime`.
+    private static func update(
+        awaitedIn result: ClusterResult, of edit: ClusterEdit, _ plan: ChangePlan, _ client: KubeClient
+    ) async throws -> ClusterUpdate? {
+        guard let name = result.pendingUpdate, edit.original?.pools == edit.cluster.pools,
+            let update = try await client.find(ClusterUpdate.self, namespace: edit.cluster.namespace, name: name),
+            let shown = plan.report["clusters"]?.arrayValue?.first.map({ PlanRecord(json: $0) })
+        else { return nil }
+        let isShown = update.toRevision == shown.toRevision && update.plan.fromRevision == shown.fromRevision
+        return isShown && update.plan.downtime == nil ? update : nil
+    }
+
+    /// Refuses a new host that belongs to another cluster, or that has not registered: its name may be misspelt.
     private static func requireFreeHosts(in plan: ChangePlan, of edit: ClusterEdit, areRegistered: Bool) throws {
         let known = edit.original?.pools.flatMap { $0.hosts + $0.spares } ?? []
         let findings = (plan.report["clusters"]?.arrayValue ?? []).flatMap { $0["findings"]?.arrayValue ?? [] }
@@ -107,4 +130,10 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
         }
         guard try await context.confirm(question) else { throw UserFacingError("nothing was changed") }
     }
+}
+
+/// The option of the commands that put hosts into a cluster.
+struct NewHostOptions: ParsableArguments, Sendable {
+    @Flag(help: "Also accept hosts that have not registered yet. They join when they have.")
+    var allowUnregistered = false
 }

@@ -132,6 +132,11 @@ struct TestHub: Sendable {
     }
 
     /// Runs `corbel` in the hub's directory, where its kubeconfig is.
+    /// Runs a command line whose words are separated by spaces.
+    func run(_ line: String) async throws -> CommandLineRun {
+        try await CommandLineRun(line.split(separator: " ").map(String.init), in: directory)
+    }
+
     func corbel(_ words: String..., input: String = "") async throws -> CommandLineRun {
         try await CommandLineRun(words, in: directory, input: input)
     }

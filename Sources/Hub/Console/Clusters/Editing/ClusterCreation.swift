@@ -8,8 +8,9 @@ import WebUI
 enum ClusterCreation {
     private static let title = "Create a cluster"
 
-    static func path(in project: String) -> String {
+    static func path(in project: String, template: String? = nil) -> String {
         ConsolePath.newCluster + "?project=" + PercentEncoding.encode(project)
+            + (template.map { "&template=" + PercentEncoding.encode($0) } ?? "")
     }
 
     static func page(_ context: PageContext) async throws -> any Page {
@@ -29,9 +30,15 @@ enum ClusterCreation {
     static func flow(_ context: PageContext) async throws -> EditFlow {
         let projects = await candidates(context)
         guard let project = projects.first, projects.count == 1 else { throw FormError("Choose a project first.") }
+        var start = EdgeCluster(namespace: project, name: "")
+        var steps: [any EditStep] = [NameStep(), VariableStep(), NewHostsStep(), NetworkStep()]
+        if let name = context.query["template"] {
+            let template = try await context.read(ClusterTemplate.self, in: project, name: name)
+            start = template.draft(named: "")
+            steps = [NameStep(usesTemplate: true), VariableStep(), TemplateSiteStep(template: template)]
+        }
         return EditFlow(
-            title: title, start: ClusterEdit(creating: EdgeCluster(namespace: project, name: "")),
-            steps: [NameStep(), VariableStep(), NewHostsStep(), NetworkStep()], action: "Create the cluster",
+            title: title, start: ClusterEdit(creating: start), steps: steps, action: "Create the cluster",
             consequences: [
                 "Each host installs the profile's OS image, which may reboot it, and then joins the cluster.",
                 "The cluster's name and network cannot be changed later.",

@@ -108,15 +108,16 @@ struct EditFlow: Sendable {
     private func page(_ step: Int, _ form: FormState, submit: String, style: ButtonStyle, _ content: HTML) -> any Page {
         let back = step > 0 ? form.button("Back", value: Self.backButton, icon: .back) : HTML()
         let cancel = start.original.map(path) ?? ConsolePath.root
+        let (project, template) = (start.cluster.namespace, start.cluster.labels[ClusterTemplate.label])
         // The project of a new cluster must not follow a choice in another window.
-        let action = start.original == nil ? ClusterCreation.path(in: start.cluster.namespace) : nil
+        let action = start.original == nil ? ClusterCreation.path(in: project, template: template) : nil
         let markup = form.render(
             submit: submit, style: style, cancel: cancel, action: action, editing: start.original,
             showsYAML: step == steps.count, buttons: back
         ) { HTML([carriedFields(of: form, at: step), content]) }
         let breadcrumbs = start.original.map { [PageLink(to: $0)] } ?? []
-        let project = "Project " + TenantName.shortName(start.cluster.namespace)
-        return BasicPage(title, section: .fleet, breadcrumbs: breadcrumbs, subtitle: project) {
+        let subtitle = "Project " + TenantName.shortName(project) + (template.map { ", template \($0)" } ?? "")
+        return BasicPage(title, section: .fleet, breadcrumbs: breadcrumbs, subtitle: subtitle) {
             if !steps.isEmpty { progress(at: step) }
             markup
         }

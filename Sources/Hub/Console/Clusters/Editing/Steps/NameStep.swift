@@ -11,8 +11,12 @@ struct NameStep: EditStep {
     private static let nameField = "profiles.name"
     private static let labelsField = "profiles.labels"
     private let profiles = ProfileStep()
+    /// Whether a template has chosen the profiles and the kind of machines.
+    private let usesTemplate: Bool
 
-    var title: String { profiles.title }
+    init(usesTemplate: Bool = false) { self.usesTemplate = usesTemplate }
+
+    var title: String { usesTemplate ? "Name" : profiles.title }
     var prefix: String { profiles.prefix }
     var paths: [String] { ["metadata"] + profiles.paths }
 
@@ -25,11 +29,26 @@ struct NameStep: EditStep {
             form.text(
                 Self.labelsField, "Labels", hint: "For selecting clusters of a fleet. Separate them with commas.",
                 placeholder: "region=north", path: "metadata.labels")
-            form.select(
-                Self.providerField, "Machines", Self.providers,
-                hint: "Use hosts that you have switched on, or have a provider create virtual machines.")
+            if !usesTemplate {
+                form.select(
+                    Self.providerField, "Machines", Self.providers,
+                    hint: "Use hosts that you have switched on, or have a provider create virtual machines.")
+            }
         }
-        return HTML([identity, try await profiles.fields(for: edit, context)])
+        if usesTemplate { return identity }
+        let templates = try await context.list(ClusterTemplate.self, in: edit.cluster.namespace)
+        return HTML([Self.card(of: templates), identity, try await profiles.fields(for: edit, context)])
+    }
+
+    private static func card(of templates: [ClusterTemplate]) -> HTML {
+        guard !templates.isEmpty else { return HTML() }
+        let rows = templates.map { template in
+            let path = ClusterCreation.path(in: template.namespace, template: template.name)
+            return [HTML.link(path, template.name), HTML(text: template.summary ?? "")]
+        }
+        return HTML.card("Start from a template", subtitle: "A template has the profiles, pools and policies.") {
+            HTML.table(["Template", "Description"], rows)
+        }
     }
 
     func apply(to edit: inout ClusterEdit, _ context: PageContext) async throws {
@@ -42,7 +61,7 @@ struct NameStep: EditStep {
         }
         edit.cluster.name = name
         let labels = try LabelLines.labels(in: Self.labelsField, of: context.form)
-        if !labels.isEmpty { edit.cluster.labels = labels }
-        try await profiles.apply(to: &edit, context)
+        if !labels.isEmpty { edit.cluster.labels.merge(labels) { $1 } }
+        if !usesTemplate { try await profiles.apply(to: &edit, context) }
     }
 }
