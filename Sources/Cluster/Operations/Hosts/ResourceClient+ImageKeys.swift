@@ -3,13 +3,21 @@ import CorbelAPI
 import PKI
 public import ResourceClient
 
-/// On a Namespace: the public keys, in PEM, that the hosts of the project's installers trust for images. The project's
-/// editors cannot change it.
-private let annotation = "corbel.dev/image-keys"
+/// The annotations of a Namespace with the public keys, in PEM, that the hosts of the project's installers trust for
+/// images. The project's editors cannot change them.
+public enum ImageKeys {
+    public static let annotation = "corbel.dev/image-keys"
+    /// The keys of the project that shares its content with this one. The hub keeps them current.
+    public static let sharedAnnotation = "corbel.dev/shared-image-keys"
+}
 
 extension ResourceClient {
     /// Returns the public keys that new hosts of a project trust, each in PEM.
     public func imageKeys(of project: String) async throws -> [String] {
+        try await keys(in: ImageKeys.annotation, of: project) + keys(in: ImageKeys.sharedAnnotation, of: project)
+    }
+
+    private func keys(in annotation: String, of project: String) async throws -> [String] {
         let text = try await find(Namespace.self, name: project)?.annotation(annotation) ?? ""
         let start = "-----BEGIN "
         return try text.split(separator: start).filter { !$0.allSatisfy(\.isWhitespace) }.map { block in
@@ -24,7 +32,8 @@ extension ResourceClient {
 
     /// Has the hosts that are installed from now on trust a public key, which is in PEM.
     public func addImageKey(_ key: String, to project: String) async throws {
-        let keys = try await imageKeys(of: project).map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
+        let annotation = ImageKeys.annotation
+        let keys = try await keys(in: annotation, of: project).map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
         guard !keys.contains(where: { $0.hasPrefix(key) }) else { return }
         let patch: JSONValue = ["metadata": ["annotations": JSONValue([annotation: keys.joined() + key])]]
         let options = WriteOptions(fieldManager: "corbel")

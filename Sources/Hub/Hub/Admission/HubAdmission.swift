@@ -22,6 +22,7 @@ enum HubAdmission {
             NamespaceTenantAdmission(client: client, authorizer: access.authorizer), TenantAdmission(usage: usage),
             access.admission, access.identities.admission,
             SiteAccessAdmission(authorizer: access.authorizer),
+            SharingAdmission(client: client, authorizer: access.authorizer), ClusterTemplateAdmission(),
             ProfileAdmission(workers: environment.workers), PackRegistryAdmission(authorizer: access.authorizer),
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), BundleKeyAdmission(),

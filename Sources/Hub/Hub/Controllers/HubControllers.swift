@@ -68,6 +68,7 @@ struct HubControllers: Sendable {
                 supervised("forecasts", forecasts?.run), supervised("outdated forecasts", outdated.run),
                 supervised("notifications", notifier.run), supervised("halt queries", queries.run),
                 supervised("provisioning", provision),
+                supervised("sharing", SharingSync(client: client, registry: registry, time: time, logger: logger).run),
             ])
         }
     }

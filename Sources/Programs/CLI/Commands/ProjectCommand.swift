@@ -8,18 +8,18 @@ import ResourceClient
 /// `corbel project`.
 struct ProjectCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "project", abstract: "Create, list and delete projects.",
+        commandName: "project", abstract: "Create, list and delete projects, and share packs and profiles among them.",
         discussion: """
             A project is a namespace at the hub. In the tenant `acme`, the project `berlin` is the namespace \
             `acme--berlin`; in the tenant `default`, it is `berlin`. Other commands take the namespace.
 
               corbel project create berlin
               corbel project list
-            """, subcommands: [Create.self, List.self, Remove.self])
+            """, subcommands: [Create.self, List.self, Share.self, Unshare.self, Remove.self])
 
     /// The arguments that name a project.
     struct Target: ParsableArguments, Sendable {
-        @Argument(help: ArgumentHelp("The project, or its namespace.", valueName: "project"))
+        @Argument(help: ArgumentHelp("The project, or its namespace.", valueName: "project"), completion: .projects)
         var name: String
 
         @Option(help: "The project's tenant. (default: your own)")
@@ -74,9 +74,11 @@ struct ProjectCommand: ParsableCommand {
             let projects = namespaces.filter {
                 TenantName.isProject($0.name) && (tenant == nil || tenant == TenantName(ofProject: $0.name).rawValue)
             }
-            context.show(projects, options.output, ["Name", "Tenant", "Namespace", "Status"]) { project in
+            context.show(projects, options.output, ["Name", "Tenant", "Namespace", "Status", "Shared From"]) {
+                project in
                 let (name, status) = (project.name, project.isDeleting ? "Terminating" : "Active")
-                return [TenantName.shortName(name), TenantName(ofProject: name).rawValue, name, status]
+                let source = project.sharedFrom.map { TenantName.shortName($0) } ?? "<none>"
+                return [TenantName.shortName(name), TenantName(ofProject: name).rawValue, name, status, source]
             }
             return 0
         }
