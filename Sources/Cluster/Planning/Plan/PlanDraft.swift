@@ -53,6 +53,27 @@ public struct PlanDraft: Sendable {
         for cluster in named { try await plan(cluster, now: now) }
     }
 
+    /// Returns what a made-up cluster finds in the first changed profiles that no cluster uses.
+    func notesAboutUnusedProfiles() async throws -> [String] {
+        let changed = report.objects.filter { $0.action != .unchanged && $0.object.hasKind(ClusterProfile.groupKind) }
+        let unused = changed.map { ClusterProfile($0.object) }.filter { profile in
+            !snapshot.clusters.contains { cluster in
+                cluster.namespace == profile.namespace
+                    && cluster.profiles.contains { $0.profile(among: [profile]) != nil }
+            }
+        }
+        var notes: [String] = []
+        for (index, profile) in unused.enumerated() {
+            // Each check may take several runs of Helm.
+            let findings = index < 10 ? try await ProfilePreview.sampleFindings(of: profile, in: snapshot) : nil
+            let title = "the profile \(profile.profileName) \(profile.version)"
+            notes +=
+                findings?.map { "warning: \(title): \($0)" }
+                ?? ["no cluster uses \(title), so its values were not checked against its packs"]
+        }
+        return notes
+    }
+
     /// Makes an edit as a dry run, and plans its cluster. It takes no longer in a project with many clusters.
     ///
     /// - Throws: `StatusError` if the server rejects the edit; `UserFacingError` if the cluster cannot be planned.

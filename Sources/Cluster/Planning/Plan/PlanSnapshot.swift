@@ -87,6 +87,25 @@ struct PlanSnapshot: Sendable {
         objects[profile.key] = Unstructured(profile)
     }
 
+    /// Returns the input for a ``SampleCluster`` with `profile`. An add-on profile gets the newest base profile.
+    ///
+    /// - Returns: `nil` if there is no base profile, or if the hub would have to download a pack.
+    func sampleInput(for profile: ClusterProfile) -> PlanInput? {
+        let packs = list(Pack.self, in: profile.namespace)
+        func isComplete(_ profile: ClusterProfile) -> Bool {
+            profile.layers.compactMap(\.pack).allSatisfy { reference in
+                packs.contains { $0.packName == reference.name && $0.version == reference.version }
+            }
+        }
+        let bases = list(ClusterProfile.self, in: profile.namespace).filter { $0.type != .addOn && isComplete($0) }
+        let newest = bases.max { ($0.creationTimestamp?.rfc3339 ?? "") < ($1.creationTimestamp?.rfc3339 ?? "") }
+        guard isComplete(profile), let base = profile.type == .addOn ? newest : profile else { return nil }
+        let sample = SampleCluster([base] + (profile.type == .addOn ? [profile] : []), in: profile.namespace)
+        return PlanInput(
+            before: nil, cluster: sample.cluster, profiles: sample.profiles, packs: packs, registries: [],
+            projectSecrets: [:], revisions: [], updates: [], edgeHosts: [], planning: planning)
+    }
+
     var clusters: [EdgeCluster] { list(EdgeCluster.self, in: nil).filter { !$0.isDeleting } }
 
     /// Returns the updates of `clusters`, by cluster.

@@ -33,6 +33,29 @@ public struct ProfilePreview: Sendable {
         return previews
     }
 
+    /// Plans a made-up cluster with a profile that no cluster uses, and returns what the plan finds in the profile's
+    /// layers. The findings are only hints, since a real cluster has other variables and other profiles.
+    ///
+    /// - Returns: `nil` if the project lacks a pack, or a base profile for an add-on profile.
+    /// - Throws: `forbidden` if the user may not plan.
+    public static func sampleFindings(
+        of profile: ClusterProfile, client: any ResourceClient, planning: any PlanningService
+    ) async throws -> [String]? {
+        try await sampleFindings(of: profile, in: PlanSnapshot(client, planning: planning, clusters: [], with: profile))
+    }
+
+    static func sampleFindings(of profile: ClusterProfile, in snapshot: PlanSnapshot) async throws -> [String]? {
+        guard let input = snapshot.sampleInput(for: profile) else { return nil }
+        func isOwn(_ message: String) -> Bool {
+            profile.layers.contains { layer in [":", ","].contains { message.contains("layer \(layer.name)\($0)") } }
+        }
+        let preview = try await preview(input)
+        guard case .invalid(let problems, _) = preview.effect else {
+            return preview.warnings.map(\.message).filter(isOwn)
+        }
+        return problems.contains(where: isOwn) ? problems.filter(isOwn) : nil
+    }
+
     private static func preview(_ input: PlanInput) async throws -> ProfilePreview {
         let cluster = input.cluster
         do {

@@ -14,6 +14,8 @@ public struct ChangeRequest: Sendable {
     public var savedFor: String?
     /// Whether the plan shows every object in full, however long it is.
     public var isFull = false
+    /// Whether the plan has notes about the values of changed profiles that no cluster uses.
+    public var checksUnusedProfiles = false
     /// The outcomes of the client's rehearsals, by ``key(of:)``; `nil` for a plan without forecasts. A rehearsal takes
     /// seconds of a processor for each cluster, so the hub leaves those of plans to their clients.
     var forecasts: [String: JSONValue]?
@@ -33,6 +35,7 @@ public struct ChangeRequest: Sendable {
         json["name"] = cluster.map { .string($0) }
         json["savedFor"] = savedFor.map { .string($0) }
         json["full"] = .bool(isFull)
+        json["checksUnusedProfiles"] = .bool(checksUnusedProfiles)
         json["rehearses"] = .bool(forecasts != nil)
         return json
     }
@@ -57,6 +60,7 @@ public struct ChangeRequest: Sendable {
         cluster = json["name"]?.stringValue
         savedFor = json["savedFor"]?.stringValue
         isFull = json["full"] == true
+        checksUnusedProfiles = json["checksUnusedProfiles"] == true
         guard json["rehearses"] == true else { return }
         forecasts = Dictionary(objects.dropFirst(sources.count).map { ($0.name, $0.json["outcome"] ?? [:]) }) { $1 }
     }
@@ -89,6 +93,7 @@ public struct ChangeRequest: Sendable {
             }
         }
         guard missing.isEmpty else { return ["rehearse": .array(missing)] }
+        if checksUnusedProfiles { notes += try await draft.notesAboutUnusedProfiles() }
         var report = draft.report
         for index in report.clusters.indices { report.clusters[index].plan.isFolded = !isFull }
         return ChangePlan(report, saved: savedFor.map(draft.saved), notes: notes).json
@@ -117,7 +122,7 @@ public struct ChangePlan: Sendable {
     public var report: JSONValue { json["report"] ?? [:] }
     public var text: String { json["text"]?.stringValue ?? "" }
     public var hasChanges: Bool { report["hasChanges"] == true }
-    /// Why a cluster has no forecast, if that is no failure.
+    /// Why a cluster has no forecast, if that is no failure, and what is known about profiles that no cluster uses.
     public var notes: [String] { json["notes"]?.stringList ?? [] }
     /// The clusters that could not be planned or rehearsed.
     public var failures: [UserFacingError] { errors("failures") }

@@ -56,7 +56,7 @@ struct Plan: TerminalCommand {
         return try await context.connected(options) { connection in
             var request = ChangeRequest(
                 manifests: manifests, cluster: cluster, savedFor: out == nil ? nil : connection.server)
-            request.isFull = full
+            (request.isFull, request.checksUnusedProfiles) = (full, true)
             let plan = try await connection.planning.plan(
                 request, in: connection.namespace, rehearse: rehearse ? rehearsal(context) : nil)
             plan.notes.forEach(context.progress.event)

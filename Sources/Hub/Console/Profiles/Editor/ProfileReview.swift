@@ -15,6 +15,8 @@ struct ProfileReview: Sendable {
     let clusters: [String]
     /// The plans of the first clusters; `nil` if the user may not plan.
     let previews: [ProfilePreview]?
+    /// Without clusters, what the plan of a made-up one finds; `nil` if there can be no such plan.
+    var sampleFindings: [String]?
 
     /// Duplicate keys, the problems of the plans, and then their warnings about the layers of this profile; each once.
     var findings: [Finding] {
@@ -33,6 +35,7 @@ struct ProfileReview: Sendable {
             if !finding.field.isEmpty { findings.append(finding) }
         }
         return findings
+            + (sampleFindings ?? []).prefix(Finding.limit).map { Finding(planned: $0, isError: false, in: result) }
     }
 
     /// The first duplicate key in each layer's values. The hub accepts these, as Helm does, since packs have them.
@@ -51,10 +54,12 @@ struct ProfileReview: Sendable {
 
     /// The result of a check without findings. Only a plan reads the packs, so without one it promises less.
     var verdict: HTML {
-        if let previews, !previews.isEmpty { return HTML.notice("The hub has found no problems.", .success) }
+        if previews?.isEmpty == false || sampleFindings != nil {
+            return HTML.notice("The hub has found no problems.", .success)
+        }
         return HTML.notice(
-            "The profile can be saved. Its values have not been checked against its packs: that happens in the plan "
-                + "of a cluster that uses it.")
+            "The profile can be saved, but its values have not been checked against its packs. That check needs all "
+                + "packs at the hub and, for an add-on profile, an infra profile in the project.")
     }
 
     var html: HTML {
@@ -68,7 +73,8 @@ struct ProfileReview: Sendable {
 
     private var summary: String {
         guard !clusters.isEmpty else {
-            return "No cluster uses this version. Its values are checked against its packs when one does."
+            let later = " Its values are checked against its packs when a cluster does."
+            return "No cluster uses this version." + (sampleFindings == nil ? later : "")
         }
         let users = clusters.count == 1 ? "1 cluster uses" : "\(clusters.count) clusters use"
         guard let previews else {

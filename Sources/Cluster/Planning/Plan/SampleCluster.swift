@@ -1,14 +1,15 @@
-import CorbelAPI
+public import CorbelAPI
 import Reports
 
-/// A cluster that is made up to render profiles, so that their images are known before a cluster uses them.
-struct SampleCluster {
-    let cluster: EdgeCluster
+/// A cluster that is made up to render profiles, so that their images and their mistakes are known before a
+/// cluster uses them.
+public struct SampleCluster: Sendable {
+    public let cluster: EdgeCluster
     /// The profiles, in which every required variable has a default.
-    let profiles: [ClusterProfile]
+    public let profiles: [ClusterProfile]
 
     /// Returns a cluster for each infra or full profile, each with all add-on profiles.
-    static func all(for profiles: [ClusterProfile], in namespace: String) throws -> [SampleCluster] {
+    public static func all(for profiles: [ClusterProfile], in namespace: String) throws -> [SampleCluster] {
         let addOns = profiles.filter { $0.type == .addOn }
         let bases = profiles.filter { $0.type != .addOn }
         guard addOns.isEmpty || !bases.isEmpty else {
@@ -20,12 +21,12 @@ struct SampleCluster {
     }
 
     /// Returns the variables that get made-up values.
-    static func unsetVariables(of profiles: [ClusterProfile]) -> [String] {
+    public static func unsetVariables(of profiles: [ClusterProfile]) -> [String] {
         Set(profiles.flatMap(\.variables).filter(\.needsSample).map(\.name)).sorted()
     }
 
-    private init(_ profiles: [ClusterProfile], in namespace: String) {
-        var cluster = EdgeCluster(namespace: namespace, name: "bundle")
+    init(_ profiles: [ClusterProfile], in namespace: String) {
+        var cluster = EdgeCluster(namespace: namespace, name: "sample")
         cluster.spec = [
             "profiles": .array(profiles.map { ["name": .string($0.profileName), "version": .string($0.version)] }),
             "pools": [["name": "control-plane", "role": "control-plane", "hosts": ["host-1"]]],
