@@ -6,7 +6,7 @@ public import Workers
 
 extension PackDraft {
     /// The jobs that this module needs of its workers.
-    public static let jobs = [unpacking, PackCatalog.indexing]
+    public static let jobs = [unpacking, PackCatalog.indexing, ChartDocuments.reading]
 
     private static let unpacking = WorkerJob("unpacking the archive") { input in
         let commands = SubprocessRunner(createsProcessGroups: false)

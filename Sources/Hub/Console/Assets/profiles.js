@@ -1,19 +1,49 @@
-// Line numbers for the profile editor's text areas. No key is intercepted, so Tab leaves a text area as usual.
+// Line numbers and highlighting for YAML. No key is intercepted, so Tab leaves a text area as usual.
 {
+  // Colours only help the eye, so each line is read by itself. The groups are named after the CSS classes.
+  const tokens = new RegExp([
+    /(?<comment>(?<=^|\s)#.*)/, /(?<macro>\{\{[^{}\n]{0,200}\}\})/,
+    /(?<key>(?<=^|[\s{,])[\w./][\w./-]{0,200}(?=:(\s|$)))/,
+    /(?<string>(?<=^|[\s[{,])("([^"\\\n]|\\.){0,500}"|'[^'\n]{0,500}'))/,
+    /(?<literal>(?<=[:-] )(true|false|null|-?[\d.]{1,30})(?=[,\]}]| #|$))/,
+  ].map(part => part.source).join("|"), "gm")
+
+  const highlight = (target, text) => {
+    const parts = document.createDocumentFragment()
+    let end = 0
+    for (const match of text.matchAll(tokens)) {
+      const span = document.createElement("span")
+      span.className = "yaml-" + Object.keys(match.groups).find(name => match.groups[name])
+      span.textContent = match[0]
+      parts.append(text.slice(end, match.index), span)
+      end = match.index + match[0].length
+    }
+    parts.append(text.slice(end))
+    target.replaceChildren(parts)
+  }
+
   const addGutter = (editor) => {
     const text = editor.querySelector("textarea")
     const gutter = document.createElement("div")
     gutter.className = "yaml-gutter"
     gutter.setAttribute("aria-hidden", "true")
-    editor.prepend(gutter)
+    // A text area has one colour, so its text is transparent, above a coloured copy.
+    const copy = document.createElement("div")
+    copy.className = "yaml-copy"
+    copy.setAttribute("aria-hidden", "true")
+    editor.prepend(copy, gutter)
 
-    const follow = () => (gutter.scrollTop = text.scrollTop)
+    const follow = () => {
+      gutter.scrollTop = text.scrollTop
+      copy.scrollTo(text.scrollLeft, text.scrollTop)
+    }
     const number = () => {
       const count = text.value.split("\n").length
       for (let shown = gutter.childElementCount; shown > count; shown--) gutter.lastChild.remove()
       for (let line = gutter.childElementCount + 1; line <= count; line++) {
         gutter.appendChild(document.createElement("div")).textContent = line
       }
+      highlight(copy, text.value + "\n\n\n")
       follow()
     }
     text.addEventListener("input", number)
@@ -40,5 +70,52 @@
 
   document.addEventListener("corbel:render", () => {
     document.querySelectorAll(".yaml-editor:not(:has(.yaml-gutter))").forEach(addGutter)
+    for (const code of document.querySelectorAll(".yaml code:not(:has(span))")) highlight(code, code.textContent)
+  })
+}
+
+// The browser keeps the editor's form until the user saves it, discards it or signs out.
+{
+  const prefix = "draft "
+
+  const keep = (notice) => {
+    const form = notice.closest("form")
+    const key = `${prefix}${notice.dataset.user} ${location.pathname}`
+    const forget = () => localStorage.removeItem(key)
+    const store = () => {
+      notice.hidden = true
+      localStorage.setItem(key, new URLSearchParams(new FormData(form)))
+    }
+    // Otherwise the Back button would lead to an error, since this page is the response to a form.
+    history.replaceState(null, "", location.href)
+    form.addEventListener("input", store)
+    form.addEventListener("submit", ({ submitter }) => {
+      const isSaving = notice.dataset.draft === "review" && !submitter?.name
+      if (isSaving) sessionStorage.setItem("saving", key)
+    })
+    form.querySelector(".form-actions a").addEventListener("click", forget)
+    if (notice.dataset.draft !== "stored") return store()
+
+    notice.hidden = !localStorage.getItem(key)
+    notice.querySelector("[name=discard]").addEventListener("click", () => {
+      forget()
+      notice.hidden = true
+    })
+    notice.querySelector("[name=resume]").addEventListener("click", () => {
+      const kept = Object.assign(document.createElement("form"), { method: "post", hidden: true })
+      for (const [name, value] of [...new URLSearchParams(localStorage.getItem(key)), ["_button", "resume"]]) {
+        kept.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }))
+      }
+      document.body.appendChild(kept).submit()
+    })
+  }
+
+  // Only a successful Save leads to the page of a profile. Otherwise this is the editor again, or the sign-in page.
+  const editor = document.querySelector("[data-draft]")
+  if (!editor && location.pathname.startsWith("/profiles/")) localStorage.removeItem(sessionStorage.getItem("saving"))
+  sessionStorage.removeItem("saving")
+  if (editor) keep(editor)
+  document.querySelector("form[action='/session/end']")?.addEventListener("submit", () => {
+    for (const key of Object.keys(localStorage)) if (key.startsWith(prefix)) localStorage.removeItem(key)
   })
 }

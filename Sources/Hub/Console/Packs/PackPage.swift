@@ -12,6 +12,7 @@ struct PackPage: Page {
     private let profiles: [ClusterProfile]
     private let usage: ProfileUsage
     private let mayImport: Bool
+    private let charts: ChartViews
 
     init(_ context: PageContext) async throws {
         let project = context.parameter("project")
@@ -27,6 +28,7 @@ struct PackPage: Page {
         }
         reference.version = version
         pack = packs.stored.first { $0.version == version }
+        charts = await ChartViews(of: pack, context)
         profiles = try await context.profiles(in: project)
         usage = ProfileUsage(try await context.clusters(in: project))
         mayImport = await context.may("create", Pack.self, in: project)
@@ -44,11 +46,10 @@ struct PackPage: Page {
 
     var content: HTML {
         guard let pack else { return HTML([absence, HTML.columns { HTML([versions, uses]) }]) }
-        let values = pack.values.isEmpty ? HTML.paragraph("The pack has none.") : HTML.codeBlock(pack.values)
-        let note = pack.charts.isEmpty ? "" : "A chart's own defaults are in the chart. Set them below `charts.NAME`."
+        let values = pack.values.isEmpty ? HTML.paragraph("The pack has none.") : HTML.yamlBlock(pack.values)
         return HTML([
             HTML.columns { HTML([facts(of: pack), versions]) }, uses,
-            HTML.card("Default values", subtitle: note) { values }, presets(of: pack), images(of: pack),
+            HTML.card("Default values") { HTML([values, charts.html]) }, presets(of: pack), images(of: pack),
         ])
     }
 

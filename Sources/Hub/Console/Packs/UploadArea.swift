@@ -16,7 +16,7 @@ public struct UploadArea: Sendable {
 
     let files: any FileStore
     private let directory: String
-    private let workers: Workers
+    let workers: Workers
 
     /// Removes what an earlier process has left in the directory.
     ///

@@ -7,6 +7,8 @@ struct ProfileLayers {
     let profile: ClusterProfile
     /// The name of the layer to show; by default, the top one.
     let selected: String?
+    /// The names of the layers whose packs the project neither has nor can import.
+    let layersWithoutPack: [String]
 
     var html: HTML {
         let layers = profile.layers
@@ -21,13 +23,21 @@ struct ProfileLayers {
             HTML.card("Layers") { LayerStack(layers: stack).html }
             if let shown { card(of: shown) }
         }
-        return HTML([columns, variables])
+        return HTML([missingPacks, columns, variables])
+    }
+
+    private var missingPacks: HTML {
+        let packs = profile.layers.filter { layersWithoutPack.contains($0.name) }.compactMap(\.pack)
+        guard !packs.isEmpty else { return HTML() }
+        let names = packs.map { "`\($0.name) \($0.version)`" }.joined(separator: ", ")
+        let text = "The project lacks these packs: \(names). Upload each pack, or a bundle that has it."
+        return HTML.notice(text, .warning, title: "No cluster can use this profile yet")
     }
 
     private func card(of layer: ProfileLayer) -> HTML {
         let texts = [("Values", layer.values)] + layer.manifests.map { ("Manifest \($0.name)", $0.content) }
         let blocks = texts.filter { !$0.1.isEmpty }.map { title, text in
-            HTML([HTML("h3") { title }, HTML.codeBlock(text)])
+            HTML([HTML("h3") { title }, HTML.yamlBlock(text)])
         }
         return HTML.card("Layer \(layer.name)") {
             HTML.facts {

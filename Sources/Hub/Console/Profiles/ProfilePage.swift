@@ -21,12 +21,23 @@ struct ProfilePage: Page {
         let users = clusters.filter(profile.isUsed)
         self.profile = profile
         clusterCount = users.count
-        mayEdit = await context.may("update", ClusterProfile.self, in: project, name: profile.name)
+        let isOwn = profile.sharedFrom == nil
+        mayEdit = await context.may("update", ClusterProfile.self, in: project, name: profile.name) && isOwn
         mayCreate = await context.may("create", ClusterProfile.self, in: project)
-        mayDelete = await context.may("delete", ClusterProfile.self, in: project, name: profile.name)
+        mayDelete = await context.may("delete", ClusterProfile.self, in: project, name: profile.name) && isOwn
         isLive = tab == .clusters
         switch tab {
-        case .layers: content = ProfileLayers(profile: profile, selected: query["layer"]).html
+        case .layers:
+            var lacking: [String] = []
+            for layer in profile.layers where layer.pack != nil && layer.pack?.registry == nil {
+                if await PackVersions(of: layer.pack, in: project, context).selected == nil {
+                    lacking.append(layer.name)
+                }
+            }
+            let mayKnow = await context.may("list", Pack.self, in: project)
+            content =
+                ProfileLayers(profile: profile, selected: query["layer"], layersWithoutPack: mayKnow ? lacking : [])
+                .html
         case .clusters:
             let next = "Choose it when you create a cluster, or on the tab Layers of an existing one."
             let empty = HTML.emptyState("No cluster uses this version", next, icon: .cluster)
@@ -48,7 +59,12 @@ struct ProfilePage: Page {
     }
 
     var status: DisplayStatus? {
-        profile.isDeleting ? DisplayStatus(.warning, "Deleting", detail: "It stays until no cluster uses it.") : nil
+        if profile.isDeleting {
+            return DisplayStatus(.warning, "Deleting", detail: "It stays until no cluster uses it.")
+        }
+        return profile.sharedFrom.map {
+            DisplayStatus(.neutral, "Shared", detail: "Edit it in the project \(TenantName.shortName($0)).")
+        }
     }
 
     var tabs: [PageLink] {

@@ -7,6 +7,7 @@ struct LayerPane {
     let draft: ProfileDraft
     let index: Int
     let packs: PackVersions
+    let charts: ChartViews
 
     private var layer: ProfileLayer { draft.profile.layers[index] }
     private var form: FormState { draft.form }
@@ -74,7 +75,8 @@ struct LayerPane {
         let defaults = packs.selected?.values ?? ""
         return HTML.card("Values", subtitle: "They are merged over the pack's defaults and presets.") {
             editor("values", "Values as YAML", text: layer.values, field: "\(path).values")
-            if !defaults.isEmpty { HTML.disclosure("The pack's default values") { HTML.codeBlock(defaults) } }
+            if !defaults.isEmpty { HTML.disclosure("The pack's default values") { HTML.yamlBlock(defaults) } }
+            charts.html
         }
     }
 

@@ -1,4 +1,5 @@
 import APIMachinery
+import APIServer
 import CorbelAPI
 import Operations
 import Planning
@@ -48,7 +49,9 @@ struct ProfileEditor {
             case ("", _), ("review", _): try await check(thenReview: true)
             case ("check", _): try await check(thenReview: false)
             default:
+                let count = draft.profile.layers.count
                 draft.perform(pressed)
+                if draft.profile.layers.count > count { await startValues() }
                 if draft.pane == .review { try await check(thenReview: true) }
             }
         } catch {
@@ -56,6 +59,17 @@ struct ProfileEditor {
         }
         let status = conflict != nil ? 409 : draft.findings.contains(where: \.isError) ? 422 : 200
         return .page(try await page(), status: status)
+    }
+
+    /// Gives a new layer the keys below which its charts' values belong, since users otherwise put them at the top.
+    private mutating func startValues() async {
+        guard case .layer(let index) = draft.pane else { return }
+        let packs = await PackVersions(of: draft.profile.layers[index].pack, in: draft.profile.namespace, context)
+        // A key without a value would remove what the pack and its presets set for that chart.
+        let keys = (packs.selected?.charts ?? []).filter { $0.section == .charts }.map {
+            "  \($0.name): {}  # Replace {} with the chart's values, indented below this line.\n"
+        }
+        if !keys.isEmpty { draft.profile.layers[index].values = "charts:\n" + keys.joined() }
     }
 
     /// Stores the profile. Returns `nil`, and prepares another review, if the stored one has changed since the last.
@@ -83,7 +97,12 @@ struct ProfileEditor {
                 of: result, clusters: Array(clusters.prefix(Self.planLimit)), client: context.client,
                 planning: context.planning)
         }
-        let review = ProfileReview(stored: stored, result: result, clusters: clusters, previews: previews)
+        var review = ProfileReview(stored: stored, result: result, clusters: clusters, previews: previews)
+        if clusters.isEmpty {
+            review.sampleFindings = try await context.unlessForbidden(else: nil) { [context] in
+                try await ProfilePreview.sampleFindings(of: result, client: context.client, planning: context.planning)
+            }
+        }
         self.review = review
         draft.findings = review.findings
         if thenReview { draft.pane = .review }
@@ -143,12 +162,15 @@ struct ProfileEditor {
     private func page() async throws -> any Page {
         var page = ProfileEditorPage(draft: draft, conflict: conflict)
         let project = draft.profile.namespace
+        page.user = context.user.name
+        page.isEdited = context.form.fields != nil && draft.profile.spec != draft.base
         if context.form.wantsPreview { page.yaml = draft.profile.json.portable.yamlText }
         if let review, draft.findings.isEmpty, draft.pane != .review { page.verdict = review.verdict }
         switch draft.pane {
         case .layer(let index) where draft.profile.layers.indices.contains(index):
             let packs = await PackVersions(of: draft.profile.layers[index].pack, in: project, context)
-            page.pane = LayerPane(draft: draft, index: index, packs: packs).html
+            let charts = await ChartViews(of: packs.selected, context)
+            page.pane = LayerPane(draft: draft, index: index, packs: packs, charts: charts).html
         case .variable(let index) where draft.profile.variables.indices.contains(index):
             page.pane = VariablePane(draft: draft, index: index).html
         case .catalogue(let index):

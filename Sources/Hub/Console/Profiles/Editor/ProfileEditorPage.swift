@@ -11,6 +11,10 @@ struct ProfileEditorPage: Page {
     var yaml: String?
     /// What a check that has just found nothing says.
     var verdict = HTML()
+    /// The user, for whom the browser keeps the draft.
+    var user = ""
+    /// Whether the draft has changes that are not saved.
+    var isEdited = false
 
     private var profile: ClusterProfile { draft.profile }
 
@@ -24,10 +28,26 @@ struct ProfileEditorPage: Page {
         let cancel = draft.isNew ? ConsolePath.profiles : ConsolePath.profile(profile)
         return form.render(submit: buttons.main, cancel: cancel, buttons: buttons.others) {
             HTML.hidden(ProfileDraft.field, draft.encoded)
+            keptDraft
             results
             HTML("div", .class("profile-columns")) {
                 HTML.stack { HTML([general, layers, variables]) }
                 pane
+            }
+        }
+    }
+
+    /// The script shows this if the browser has kept a draft from an earlier visit.
+    private var keptDraft: HTML {
+        let state = draft.pane == .review ? "review" : isEdited ? "edited" : "stored"
+        func button(_ label: String, _ action: String) -> HTML {
+            HTML("button", .class("button small"), Attribute("type", "button"), Attribute("name", action)) { label }
+        }
+        return HTML("div", Attribute("data-draft", state), Attribute("data-user", user), Attribute("hidden")) {
+            HTML.notice("This browser has kept the changes that you made here earlier.", title: "Unsaved draft") {
+                HTML.row {
+                    HTML([button("Continue with the draft", "resume"), button("Discard the draft", "discard")])
+                }
             }
         }
     }
