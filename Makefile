@@ -70,6 +70,9 @@ check: install-test ## formatting, layering and style rules
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
 	swift test --filter ArchitectureTests
 
+docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 $(PYTHONS)/Docs/bin/python -B -m mkdocs build
+
 qualify: install-roots ## every suite on one commit, with a report; takes ONLY=NAMES and SHARD=i/n
 	@$(WITH_TOOLS) python3 -m qualify --only '$(ONLY)' --shard '$(or $(SHARD),1/1)' $(OPTIONS)
 
@@ -83,7 +86,8 @@ NEEDS.disaster := s3
 NEEDS.terraform := tofu
 $(foreach name,local-ui local-cluster local-operations appliance,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
-E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs)
+E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
+    $(if $(filter quickstart,$(SCENARIO)),docs))
 
 e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and SCENARIO=--list lists them
 	@$(if $(E2E_STEPS),$(AS_ROOT),$(WITH_TOOLS)) \
@@ -102,11 +106,11 @@ lab-test: install-scenarios debug-programs ## tests of the tools, and of the scr
 BROWSER_TESTS := $(PYTHONS)/Browser/bin/python -m pytest Tests/Browser --verbose -k '$(ONLY)'
 ISOLATED := unshare --net sh -ec 'ip link set lo up; ip address add 203.0.113.1 dev lo; exec "$$@"' sh
 
-browser-test-short: install-browser debug-corbel ## the console in a real browser, with a hub alone
+browser-test-short: docs install-browser debug-corbel ## the console in a real browser, with a hub alone
 	$(AS_ROOT) $(ISOLATED) $(BROWSER_TESTS) -m 'not lab and not demo'
 
 # The status 5 means that ONLY selects no test of that part. A lab downloads programs before it isolates itself.
-browser-test: install-scenarios install-browser debug-programs ## the same, then with a real cluster and the demo
+browser-test: docs install-scenarios install-browser debug-programs ## the same, then with a real cluster and the demo
 	$(AS_ROOT) $(ISOLATED) $(BROWSER_TESTS) -m 'not lab and not demo' || [ $$? = 5 ]
 	$(AS_ROOT) $(BROWSER_TESTS) -m 'lab or demo' || [ $$? = 5 ]
 
@@ -224,7 +228,7 @@ build: install-build install-helm ## release binaries in bin/: corbel, corbel-ag
 
 release: ## an archive, Debian packages and an OCI image of the hub, in dist/; with STARTER=1 also the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
-	$(MAKE) build
+	$(MAKE) build docs
 	packaging/build-archive
 	$(MAKE) hub-packages
 	$(if $(STARTER),$(MAKE) starter-bundle)

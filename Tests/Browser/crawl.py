@@ -16,7 +16,7 @@ NAMES = {
     r"/(pool|user|team|project|api-key|tenant)s/[^/]+/": r"/\1/",
     r"/(replace|pair)/[^/]+$": r"/\1",
 }
-NOT_PAGES = re.compile(r"/export$|/download$|/installers/|/session/oidc")
+NOT_PAGES = re.compile(r"/export$|/download$|/installers/|/session/oidc|^/docs/")
 LINKS = """
     return [...document.links].filter(link => link.origin === location.origin).map(link => link.pathname + link.search)
 """

@@ -52,7 +52,8 @@ class Hub(conformance.Hub):
     """A hub, and its API as the administrator. One heartbeat keeps a host reachable for a day."""
 
     def __init__(self, directory: Path):
-        super().__init__(conformance.program(), directory, ["--heartbeat-timeout", "24h"])
+        site = Path(__file__).parents[2] / ".build/site"
+        super().__init__(conformance.program(), directory, ["--heartbeat-timeout", "24h", "--docs-dir", str(site)])
 
     def send(self, method: str, path: str, body: str | None, headers) -> tuple[http.client.HTTPResponse, str]:
         context = ssl.create_default_context(cafile=self.ca)

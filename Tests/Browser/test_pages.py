@@ -129,3 +129,9 @@ def test_hostile_text_in_objects_and_reports_stays_text(console, fleet):
                     f"{profile}/edit?open=layer-0", f"{profile}/edit?open=catalogue", "/packs", "/packs/hostile/till"]:
         console.open(address)
         assert check(console, address), f"{address} shows the text"
+
+
+def test_the_documentation_can_be_searched_at_the_hub(console):
+    console.click("Documentation")
+    console.driver.find_element("name", "query").send_keys("maintenance window")
+    console.wait("a guide is found", lambda: any("Update a cluster" in text for text in console.texts(".md-search-result")))

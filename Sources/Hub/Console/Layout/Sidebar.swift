@@ -18,6 +18,7 @@ struct Sidebar {
                 for section in sections {
                     PageFrame.entry(section.rawValue, section.path, section.icon, section == current)
                 }
+                PageFrame.entry("Documentation", DocumentationSite.path, .book, false)
                 otherConsole
             }
             userMenu

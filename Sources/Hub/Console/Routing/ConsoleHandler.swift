@@ -33,6 +33,7 @@ public struct ConsoleHandler: RequestHandler {
         if request.isRead, let asset = Asset.all.first(where: { $0.path == request.path }) {
             return asset.response(version: request.parameter("v"))
         }
+        if request.isRead, let file = await services.documentation?.response(to: request.path) { return file }
         guard request.wantsEvents else { return await answer(request).response }
         let stream = PageEventStream(request: request, services: services) { request in
             await renderSlots.enter()

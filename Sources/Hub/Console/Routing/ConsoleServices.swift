@@ -12,6 +12,7 @@ public struct ConsoleServices: Sendable {
     public var fleet: FleetIndex
     /// Takes uploaded bundles and packs.
     public var uploads: UploadArea?
+    public var documentation: DocumentationSite?
     public var time: any TimeSource
     public var random: any RandomSource
     /// Makes the user data of sites.

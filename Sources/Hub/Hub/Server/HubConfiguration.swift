@@ -30,6 +30,8 @@ public struct HubConfiguration: Sendable {
     public var recoveryKey: RecoveryKey?
     /// Where the hub keeps its backups, unless their policy has a bucket.
     public var backupDirectory: String?
+    /// The site that the hub serves below `/docs/`.
+    public var documentationDirectory: String?
     /// The bucket of the registry; `nil` for the data directory.
     public var bucket: BucketConfiguration?
     /// The OpenID Connect provider whose users are accepted, in addition to the hub's own.

@@ -2,7 +2,7 @@ extension APIRequest {
     /// The first segments of the console's paths, and that of the local UI's.
     private static let consoleSegments: Set<Substring> = [
         "alerts", "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "rollouts", "session",
-        "settings", "setup", "system", "updates", "host",
+        "settings", "setup", "system", "updates", "docs", "login", "host",
     ]
 
     /// Whether the request is for the console and not for the API.

@@ -4,6 +4,8 @@ public import HTML
 public enum Icon: String, Sendable {
     case activity = "M1.5 8.5h3l2-5.5 3 10 2-4.5h3"
     case back = "M13 8H3m4-4L3 8l4 4"
+    case book =
+        "M8 4v9.5M8 4C6.5 2.8 4 2.5 1.5 3v9.5C4 12 6.5 12.3 8 13.5 9.5 12.3 12 12 14.5 12.5V3C12 2.5 9.5 2.8 8 4"
     case check = "m3 8.5 3.5 3.5L13 4.5"
     case chevronDown = "m4.5 6.5 3.5 3.5 3.5-3.5"
     case clock = "M8 1.75a6.25 6.25 0 1 0 .01 0M8 4.5V8l2.5 1.5"

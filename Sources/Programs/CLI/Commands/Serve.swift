@@ -70,6 +70,13 @@ struct Serve: AsyncParsableCommand, Sendable {
     var backupDirectory: String?
 
     @Option(
+        name: .customLong("docs-dir"),
+        help: ArgumentHelp(
+            "The documentation to serve at /docs/. (default: that of the release)", valueName: "directory"),
+        completion: .directory)
+    var documentationDirectory: String?
+
+    @Option(
         name: .customLong("tls-san"),
         help: """
             An additional name or address that clients and hosts use for the hub. May be repeated. If omitted, the \
@@ -208,6 +215,8 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
         configuration.advertisedAddress = try advertisedEndpoint()
         configuration.ownHost = ownHost
+        configuration.documentationDirectory =
+            try documentationDirectory.map(context.absolute) ?? context.documentationDirectory()
         configuration.storeCAKeyFile = storeCAKey.map(context.absolute)
         configuration.backupDirectory = backupDirectory.map(context.absolute)
         configuration.bucket = bucket.configuration(in: context)

@@ -7,17 +7,26 @@ import Reports
 extension CommandContext {
     /// Returns the directory `packaging` of this program's release, which has the recipes and the starter content.
     func packagingDirectory() async throws -> String {
-        let program = try CurrentExecutable.path()
-        // A release has it beside the directory of the programs, and the source tree beside `.build`.
-        let sources = program.firstRange(of: "/.build/").map { String(program[..<$0.lowerBound]) }
-        let root = sources ?? program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined()
-        let directory = environment["CORBEL_PACKAGING"] ?? "\(root)/packaging"
+        let directory = try environment["CORBEL_PACKAGING"] ?? "\(releaseDirectory().path)/packaging"
         guard try await files.exists("\(directory)/recipes") else {
             throw UserFacingError(
                 "\(directory) does not have Corbel's recipes",
                 hint: "set CORBEL_PACKAGING to the directory `packaging` of a release")
         }
         return directory
+    }
+
+    /// Returns the directory of the site that `make docs` builds. It need not exist.
+    func documentationDirectory() throws -> String {
+        let release = try releaseDirectory()
+        return release.path + (release.isSourceTree ? "/.build/site" : "/site")
+    }
+
+    /// A release has its other files beside the directory of the programs, and the source tree beside `.build`.
+    private func releaseDirectory() throws -> (path: String, isSourceTree: Bool) {
+        let program = try CurrentExecutable.path()
+        if let build = program.firstRange(of: "/.build/") { return (String(program[..<build.lowerBound]), true) }
+        return (program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined(), false)
     }
 
     /// Where `corbel init` keeps the key that signs the user's images and bundles. The hub gets only the public key, so

@@ -1,0 +1,60 @@
+import APIServer
+import CorbelAPI
+public import Effects
+import HTML
+import WebUI
+
+/// The site that `make docs` builds, which the hub serves to anybody below `/docs/`.
+public struct DocumentationSite: Sendable {
+    static let path = "/docs/"
+
+    /// The page for a hub without the site, and for a file that the site lacks.
+    static let route = Route.get("/docs") { context in
+        guard await context.services.documentation?.file("index.html") == nil else { return .redirect(path) }
+        let text = "A release has the documentation. In a source tree, `make docs` builds it."
+        let page = BasicPage("Documentation", section: nil) {
+            HTML.emptyState("This hub has no documentation", text, icon: .book)
+        }
+        return .page(page, status: 404)
+    }
+
+    private static let types = [
+        "html": "text/html; charset=utf-8", "css": "text/css", "js": "text/javascript", "json": "application/json",
+        "png": "image/png", "svg": "image/svg+xml",
+    ]
+    /// The site's theme has inline scripts and styles. Its files are part of the release, like the program.
+    private static let policy =
+        "default-src 'self'; script-src 'self' 'unsafe-inline'; style-src 'self' 'unsafe-inline'; "
+        + "img-src 'self' data:; form-action 'none'; frame-ancestors 'none'"
+
+    private let directory: String
+    private let files: any FileReader
+
+    /// - Parameter directory: An absolute path, which need not exist.
+    public init(directory: String, files: any FileReader) {
+        self.directory = directory
+        self.files = files
+    }
+
+    /// Returns `nil` if the path is not that of a file of the site.
+    func response(to path: String) async -> APIResponse? {
+        guard path.hasPrefix(Self.path) else { return nil }
+        let name = path.dropFirst(Self.path.count) + (path.hasSuffix("/") ? "index.html" : "")
+        guard let body = await file(String(name)) else { return nil }
+        let type = Self.types[String(name.split(separator: ".").last ?? "")] ?? "text/plain; charset=utf-8"
+        var document = APIResponse.Document(contentType: type, body: body)
+        document.fields = [
+            ("content-security-policy", Self.policy), ("x-content-type-options", "nosniff"),
+            ("referrer-policy", "same-origin"), ("cache-control", "max-age=600"),
+        ]
+        return .document(document)
+    }
+
+    private func file(_ name: String) async -> [UInt8]? {
+        let segments = name.split(separator: "/", omittingEmptySubsequences: false)
+        guard name.utf8.count <= 255, name.allSatisfy(\.isASCII),
+            segments.allSatisfy({ $0.wholeMatch(of: #/\w[\w.-]*/#) != nil })
+        else { return nil }
+        return try? await files.read("\(directory)/\(name)", limit: 16 << 20)
+    }
+}
