@@ -7,7 +7,9 @@ extension ClusterUpdate {
     public var sentence: String { "update \(name) of \(self.clusterName) is \(phaseText); \(completion)" }
 
     /// The updated hosts out of all affected ones, such as `1 of 3 hosts are done`.
-    public var completion: String { "\(self.updatedHosts) of \(totalHosts) hosts are done" }
+    public var completion: String {
+        totalHosts == 0 ? "it changes no host" : "\(self.updatedHosts) of \(totalHosts) hosts are done"
+    }
 
     /// Whether the update awaits approval, and no user has discarded it.
     public var needsDecision: Bool { awaitsApproval && !self.isAborted }

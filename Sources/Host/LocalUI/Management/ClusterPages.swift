@@ -116,7 +116,7 @@ struct ClusterPages: Sendable {
     private func card(of cluster: EdgeCluster) -> HTML {
         let health = cluster.health ?? HealthStatus(level: .unknown, findings: [])
         let tones: [HealthStatus.Level: Tone] = [.green: .success, .yellow: .warning, .red: .danger]
-        let badge = HTML.badge(health.level.rawValue, tones[health.level] ?? .neutral)
+        let badge = HTML.badge(health.level.label, tones[health.level] ?? .neutral)
         let profiles: [String] = cluster.profiles.map { "\($0.name) \($0.version)" }
         var notes: [String] = cluster.waits.map { "Waiting: \($0.message). Ends when: \($0.unblockedBy)" }
         for finding in health.findings { notes.append(finding.message) }

@@ -36,6 +36,13 @@ struct AuditPage: Page {
             HTML.filter(query, "verb", "Verb", Self.verbs)
             HTML.filter(query, "kind", "Kind", Self.kinds)
             HTML.filter(query, "outcome", "Outcome", Self.outcomes)
+            HTML("label", .class("audit-filter")) {
+                let state = query["hosts"] == "include" ? Attribute("checked") : nil
+                HTML(
+                    "input", Attribute("type", "checkbox"), Attribute("name", "hosts"), Attribute("value", "include"),
+                    state)
+                HTML.muted("Hosts' own requests")
+            }
             if tenants.count > 1 { HTML.filter(query, "tenant", "Tenant", tenants.map { Choice($0) }) }
             HTML.row { HTML([input("from", "From", type: "date"), input("to", "To", type: "date")]) }
         }

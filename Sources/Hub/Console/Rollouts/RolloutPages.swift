@@ -29,13 +29,32 @@ enum RolloutPages {
                 status(of: rollout).badge, HTML(text: rollout.progressText), .ago(rollout.creationTimestamp, now: now),
             ]
         }
-        let empty = HTML.emptyState("No rollouts", "A rollout approves many updates in waves.", icon: .play)
+        let running = try await context.clusters(in: context.project).compactMap(\.pendingUpdate).filter {
+            $0.isApproved && !$0.isFinal
+        }
+        let text = "The approved updates of clusters appear here. A fleet rollout approves many updates in waves."
         var page = BasicPage("Rollouts", section: .rollouts, tabs: tabs) {
-            rows.isEmpty ? empty : HTML.table(["Name", "Status", "Progress", "Started"], rows)
+            if rows.isEmpty, running.isEmpty { HTML.emptyState("No rollouts", text, icon: .play) }
+            if !rows.isEmpty {
+                HTML.card("Fleet rollouts") { HTML.table(["Name", "Status", "Progress", "Started"], rows) }
+            }
+            if !running.isEmpty { HTML.card("Clusters that are being updated") { table(of: running, context.query) } }
         }
         if await context.mayCreate(FleetRollout.self) { page.actions = .creationButton("New rollout", in: path) }
         page.isLive = true
         return page
+    }
+
+    private static func table(of updates: [UpdateRow], _ query: PageQuery) -> HTML {
+        let cluster = TableColumn<UpdateRow>("Cluster") {
+            HTML([.link($0.path, $0.cluster), .detail(TenantName.shortName($0.namespace))])
+        }
+        let hosts = TableColumn<UpdateRow>("Hosts done") { update in
+            let total = update.affectedHosts ?? 0
+            total == 0 ? HTML.dash : HTML(text: "\(update.updatedHosts) of \(total)")
+        }
+        let status = TableColumn<UpdateRow>("Status") { $0.status.badge }
+        return HTML.table(updates, query: query, id: { $0.path }, columns: [cluster, status, hosts])
     }
 
     private static func details(_ context: PageContext) async throws -> any Page {

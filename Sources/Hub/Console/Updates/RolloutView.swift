@@ -17,12 +17,23 @@ struct RolloutView {
                 if update.totalHosts > 0 {
                     HTML.progress("Progress", done: update.updatedHosts, of: update.totalHosts, text: update.completion)
                 }
+                if !layers.isEmpty { HTML.paragraph(layers) }
                 if let chart = RolloutChart(update, now: now) { HTML([chart.svg, chart.legend]) }
                 HTML(update.orderChanges.map { HTML.notice($0, .warning, title: "Not in the planned order") })
                 if !timing.isEmpty { HTML.paragraph(timing) }
             }
         }
         return HTML([WaitList(waits: waits, now: now).section, update.isApproved ? card : HTML(), hosts])
+    }
+
+    /// What happens to the workloads. The waits above the card name the objects that are not ready.
+    private var layers: String {
+        guard let rollout = update.layerRollout, !update.isFinal, update.phase != .halted else { return "" }
+        let names = update.plan.layers.map { "`\($0.name)`" }.joined(separator: ", ")
+        if names.isEmpty || rollout.isReverted { return "" }
+        return rollout.readySince == nil
+            ? "The site applies these layers, and waits for their workloads: \(names)."
+            : "The workloads of these layers are ready, and the site checks that they stay ready: \(names)."
     }
 
     private var approval: String {

@@ -15,7 +15,7 @@ struct HealthCard {
         return HTML.card("Health", subtitle: summary(level), actions: Self.badge(level)) {
             HTML.table(["Check", "Result", "Last change", "Data"], HealthCheck.Name.allCases.map(row))
             HTML.detail(cluster.object.restoreDrillSentence(now: cluster.now))
-            if !others.isEmpty { HTML.bullets(others.map { "\($0.level.rawValue): \($0.message)" }) }
+            if !others.isEmpty { HTML.bullets(others.map { "\($0.level.label): \($0.message)" }) }
         }
     }
 
@@ -54,7 +54,7 @@ struct HealthCard {
         let isOutdated = !isCurrent && level != .unknown
         return [
             HTML([HTML("strong") { name.title }] + notes),
-            isOutdated ? .badge("Was \(level.rawValue.lowercased())", .neutral) : Self.badge(level),
+            isOutdated ? .badge("Was \(level.label.lowercased())", .neutral) : Self.badge(level),
             .ago(check?.since, now: cluster.now),
             level == .unknown && messages.isEmpty ? .muted("None yet") : age,
         ]
@@ -81,7 +81,7 @@ struct HealthCard {
             case .red: .danger
             case .unknown: .neutral
             }
-        return .badge(level.rawValue, tone)
+        return .badge(level.label, tone)
     }
 }
 
