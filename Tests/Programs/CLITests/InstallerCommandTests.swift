@@ -13,6 +13,8 @@ import Testing
 
 @Suite("corbel installer")
 struct InstallerCommandTests {
+    private static let url = "https://hub.example.com:7443"
+
     private static func shell(_ script: String, in directory: String) async throws -> [UInt8] {
         var command = Command("sh", ["-ec", script])
         command.workingDirectory = directory
@@ -35,15 +37,16 @@ struct InstallerCommandTests {
 
     @Test("A download differs from the stored installer only in its settings, whose token is valid")
     func downloadsWithSettings() async throws {
-        try await TestHub.run { hub in
+        try await TestHub.run(names: ["hub.example.com"]) { hub in
             try await Self.storeInstaller(at: hub)
             let loopback = try await hub.corbel("installer", "download", "--out", "site.iso")
             #expect(loopback.code == 1 && loopback.progress.contains("hosts cannot reach the hub"))
-            let lost = try await hub.corbel("installer", "download", "--out", "no/a.iso", "--hub-url", "https://a:7443")
+            let other = try await hub.corbel("installer", "download", "--out", "a.iso", "--hub-url", "https://a:7443")
+            #expect(other.code == 1 && other.progress.contains("would not trust the hub as a"), "\(other)")
+            let lost = try await hub.corbel("installer", "download", "--out", "no/a.iso", "--hub-url", Self.url)
             #expect(lost.code == 1, "its token is deleted again")
             let run = try await hub.corbel(
-                "installer", "download", "--out", "site.iso", "--hub-url", "https://hub.example.com:7443", "--login",
-                "ada",
+                "installer", "download", "--out", "site.iso", "--hub-url", Self.url, "--login", "ada",
                 "--interface", "eno1", "--address", "192.0.2.11/24", input: "correct horse battery\n")
             try #require(run.code == 0, "\(run)")
             let extract =
@@ -61,9 +64,9 @@ struct InstallerCommandTests {
 
     @Test("An ISO without room for settings is refused, and no token is left behind")
     func refusesOtherISO() async throws {
-        try await TestHub.run { hub in
+        try await TestHub.run(names: ["hub.example.com"]) { hub in
             try await Self.storeInstaller(at: hub, hasRoom: false)
-            let run = try await hub.corbel("installer", "download", "--out", "a.iso", "--hub-url", "https://hub:7443")
+            let run = try await hub.corbel("installer", "download", "--out", "a.iso", "--hub-url", Self.url)
             #expect(run.code == 1 && run.progress.contains("takes no settings"), "\(run)")
             #expect(try await hub.client.list(RegistrationToken.self, namespace: "default").isEmpty)
         }

@@ -97,7 +97,8 @@ struct HubAPI: Sendable {
             RegistrationHandler.pathPrefix: registration,
             CAHandler.path: CAHandler(
                 ca: hub.keys.ca, revisionSigner: hub.keys.revisionSigner,
-                announcements: hub.keys.rotation.announcements, time: time),
+                announcements: hub.keys.rotation.announcements, time: time,
+                names: { [identity = hub.identity] in try await identity.externalNames() + identity.ownNames }),
             HubSnapshots.pathPrefix: OpenRequestLimitHandler(snapshots, limit: { _ in 4 }),
             PivotHandler.pathPrefix: OpenRequestLimitHandler(pivot, limit: { _ in 2 }),
         ]

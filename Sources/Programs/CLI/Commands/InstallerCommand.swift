@@ -78,7 +78,7 @@ struct InstallerCommand: ParsableCommand {
                 let (project, stored) = (connection.namespace, try await chosen(at: connection))
                 let secret = RegistrationSecret(from: context.random)
                 let hub: JSONValue = [
-                    "url": .string(try url(of: connection)), "ca": .string(try await connection.hubCA()),
+                    "url": .string(try await url(of: connection)), "ca": .string(try await connection.hubCA()),
                     "token": .string(secret.text),
                 ]
                 let userData = HostUserData.merging(
@@ -97,10 +97,6 @@ struct InstallerCommand: ParsableCommand {
                 } catch {
                     _ = try? await connection.client.delete(RegistrationToken.key(namespace: project, name: secret.id))
                     throw error
-                }
-                if let host = hubURL.flatMap({ ServerURL($0) })?.host, host != ServerURL(connection.server)?.host {
-                    context.progress.event(
-                        "warning: the machines can register only if the hub was started with --tls-san \(host)")
                 }
                 context.progress.event(
                     "machines that boot \(out) can register until \(expiry.rfc3339); to end that earlier, run "
@@ -121,16 +117,25 @@ struct InstallerCommand: ParsableCommand {
                 hint: all.isEmpty ? "`corbel init` creates one" : "it has \(all.map(\.name).joined(separator: ", "))")
         }
 
-        private func url(of connection: Connection) throws -> String {
-            if let hubURL { return hubURL }
-            let host = ServerURL(connection.server)?.host ?? ""
-            guard host != "localhost", host != "::1", !host.hasPrefix("127.") else {
+        private func url(of connection: Connection) async throws -> String {
+            let url = hubURL ?? connection.server
+            // The check of the user data reports a URL that is not one.
+            guard let host = ServerURL(url)?.host.lowercased() else { return url }
+            guard hubURL != nil || host != "localhost" && host != "::1" && !host.hasPrefix("127.") else {
                 throw UserFacingError(
                     "hosts cannot reach the hub at \(connection.server)",
                     hint:
                         "start the hub with --listen 0.0.0.0:7443 --tls-san NAME, and pass --hub-url https://NAME:7443")
             }
-            return connection.server
+            let names = try await connection.client.document(CAHandler.path + "?names=1")["names"]?.stringList ?? []
+            let wildcard = "*" + String(host.drop { $0 != "." })
+            guard names.contains(where: { [host, wildcard].contains($0.lowercased()) }) else {
+                throw UserFacingError(
+                    "hosts would not trust the hub as \(host): its certificate is for "
+                        + Set(names).sorted().joined(separator: ", "),
+                    hint: "pass one of these names in --hub-url, or restart the hub with a further `--tls-san \(host)`")
+            }
+            return url
         }
 
         /// The file appears only when it is complete, and only its owner can read it.
