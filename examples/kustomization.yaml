@@ -2,7 +2,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - packs/edge-k8s.yaml
   - packs/edge-native-byoi.yaml
   - packs/registries.yaml
   - profiles/infrastructure.yaml

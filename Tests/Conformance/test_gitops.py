@@ -30,7 +30,7 @@ def site(tmp_path):
 def wait_until_in_use(kubectl):
     finalizer = "--for=jsonpath={.metadata.finalizers[0]}=corbel.dev/used-by-cluster"
     kubectl("wait", finalizer, "clusterprofile/infrastructure")
-    assert len(kubectl("get", KINDS, "-o", "name").split()) == 6
+    assert len(kubectl("get", KINDS, "-o", "name").split()) == 5
 
 
 def test_kustomize(new_kubectl, site):

@@ -50,7 +50,7 @@ def prepare(cluster: dict, directory: Path, project: Project):
     """Stores all that the cluster needs, with a small file in place of the OS and Kubernetes images."""
     names = [profile["name"] for profile in cluster["spec"]["profiles"]]
     profiles = [profile for profile in read("profiles/*.yaml") if profile["metadata"]["name"] in names]
-    packs = [item for item in read("packs/*.yaml") if item["kind"] == "Pack"]
+    packs = [item for item in read("packs/*.yaml") + read("../Tests/Support/edge-k8s.yaml") if item["kind"] == "Pack"]
     hosts = [manifest("EdgeHost", name, {}) for name in cluster["spec"]["pools"][0]["hosts"]]
     for layer in (layer for profile in profiles for layer in profile["spec"]["layers"]):
         if layer["type"] not in ("os", "k8s"):

@@ -12,5 +12,5 @@ spec:
   values: |
     options:
       system:
-        # The name under which docs/how-to/prepare-hosts.md pushes the image.
+        # The name under which `corbel image build --name system --version 1.0.0` pushes the image.
         uri: corbel/system:1.0.0

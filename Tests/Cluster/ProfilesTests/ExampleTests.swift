@@ -22,7 +22,8 @@ struct ExampleTests {
                 return try text.split(separator: "\n---\n").map { Unstructured(json: try JSONValue(yaml: "\($0)\n")) }
             }
         }
-        let sources = try objects(in: "packs")
+        let kubernetes = try String(contentsOfFile: packageDirectory + "/Tests/Support/edge-k8s.yaml", encoding: .utf8)
+        let sources = try objects(in: "packs") + [Unstructured(json: try JSONValue(yaml: kubernetes))]
         let script = try String(contentsOfFile: root + "push-packs", encoding: .utf8)
         profiles = try objects(in: "profiles").map { ClusterProfile($0) }
         let external = profiles.flatMap(\.layers).compactMap(\.pack).filter { reference in

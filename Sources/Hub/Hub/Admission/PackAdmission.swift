@@ -20,6 +20,17 @@ struct PackAdmission: AdmissionPlugin {
         return request.object
     }
 
+    func warnings(_ request: AdmissionRequest) -> [String] {
+        guard request.object.hasKind(Pack.groupKind), let old = request.old.map({ Pack($0) }),
+            old.layer == .os || old.layer == .k8s, old.values.contains("@sha256:"),
+            !Pack(request.object).values.contains("@sha256:")
+        else { return [] }
+        return [
+            "spec.values: the pack \(old.name) no longer names its image by digest; to change a setting, keep the "
+                + "pack as `corbel image` wrote it, and put the setting into the values of a profile's layer"
+        ]
+    }
+
     private func problems(of pack: Pack) async throws -> [FieldError] {
         var problems: [FieldError] = []
         var blobs = pack.charts.enumerated().map { ("spec.charts[\($0.offset)].archive", $0.element.archive) }

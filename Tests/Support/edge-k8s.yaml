@@ -1,4 +1,4 @@
-# Kubernetes, set up by kubeadm. `corbel image kubernetes` writes such a pack; this one adds a setting.
+# Stands for the pack that `corbel image kubernetes` writes, in the tests of examples/.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
@@ -9,7 +9,6 @@ spec:
   description: Kubernetes, set up by kubeadm.
   version: 1.33.6
   layer: k8s
-  # Bundles carry these images. For another version, take them from its `kubeadm config images list`.
   images:
     - registry.k8s.io/coredns/coredns:v1.12.0
     - registry.k8s.io/etcd:3.5.24-0
@@ -23,11 +22,3 @@ spec:
       kubernetes:
         # The name under which `corbel image kubernetes` pushes the image. Its version must be the pack's.
         uri: corbel/edge-k8s:1.33.6
-    cluster:
-      # kubeadm's own configuration documents, by name.
-      config:
-        clusterConfiguration:
-          apiServer:
-            extraArgs:
-              - name: profiling
-                value: "false"
