@@ -5,6 +5,7 @@
 import argparse
 import json
 import os
+import secrets
 import shlex
 import sys
 import time
@@ -17,11 +18,12 @@ from lab.hub import CORBEL, documents
 from lab.isolation import INTERRUPTED, isolated
 from lab.lab import CLUSTER, FIRST_VERSION, Lab, claim_directory, control_plane, edge_cluster, first_wait, health
 from lab.network import PortForward
-from lab.shell import LabError
+from lab.shell import LabError, run
 from lab.traffic import PROMETHEUS_PORT, WEB_PORT, Traffic, fetch
 
 HOSTS = 3
 NEXT_VERSION = "1.1.0"
+LOCAL_UI_PORT, TECHNICIAN = 5080, "ada"
 # How long a step may take. Two cores need less than a tenth of it.
 STEP_SECONDS = 1200
 
@@ -33,6 +35,8 @@ class Demo:
         self.api_port = PortForward(16443)
         self.web_port = PortForward(8080)
         self.prometheus_port = PortForward(9090)
+        self.local_ui_port = PortForward(LOCAL_UI_PORT)
+        self.password = secrets.token_urlsafe(9)
         self.checklist = Checklist([
             f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
             f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
@@ -64,7 +68,7 @@ class Demo:
                 lab.save_logs()
                 raise LabError(f"{error}\nThe logs of the hub and the hosts are in {self.directory}") from None
             with Traffic(lab.site) as traffic:
-                self._forward_ports(traffic)
+                self._forward_ports(lab, traffic)
                 self._write_files(lab)
                 print(self._next_steps(lab), flush=True)
                 try:
@@ -84,7 +88,7 @@ class Demo:
             hosts = [lab.add_host() for _ in range(HOSTS)]
             wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
         with self.checklist.step():
-            lab.hub.apply(edge_cluster([control_plane(hosts)]))
+            lab.hub.apply(self._user_data(), edge_cluster([control_plane(hosts)], userDataFrom={"name": "technician"}))
             wait(lambda: (field(cluster := lab.cluster(), "status", "owner") == "Site", first_wait(cluster)))
             lab.connect()
         with self.checklist.step():
@@ -93,7 +97,15 @@ class Demo:
             wait(lambda: (health(cluster := lab.cluster()) == "Green", health(cluster)))
             wait(lambda: (all(fetch(host.address) for host in hosts), ""))
 
-    def _forward_ports(self, traffic: Traffic):
+    def _user_data(self) -> dict:
+        """Returns a Secret with a user who can sign in to the local UI of each host."""
+        hashed = run("openssl", "passwd", "-6", "-stdin", input=self.password).strip()
+        user = {"name": TECHNICIAN, "passwd": hashed, "lock_passwd": False, "groups": ["corbel-admin"]}
+        return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "technician"},
+                "stringData": {"userData": "#cloud-config\n" + json.dumps({"users": [user]})}}
+
+    def _forward_ports(self, lab: Lab, traffic: Traffic):
+        self.local_ui_port.start(lambda: [(lab.hosts["host-1"].address, LOCAL_UI_PORT)])
         self.hub_port.start(lambda: [("127.0.0.1", self.hub_port.port)])
         self.api_port.start(lambda: [(network.VIRTUAL_IP, network.API_PORT)])
         self.web_port.start(lambda: [(address, WEB_PORT) for address in traffic.nodes.values()])
@@ -131,7 +143,9 @@ The cluster {CLUSTER} is green.
   Web application  http://127.0.0.1:{self.web_port.port}
   Prometheus       http://127.0.0.1:{self.prometheus_port.port}
   Console          {self._forwarded(setup["address"])} with the one-time code {setup["code"]}
-                   (the hub has a CA of its own, so your browser will warn you)
+  Local UI         https://127.0.0.1:{self.local_ui_port.port} of host-1, as {TECHNICIAN} with the password {self.password}
+
+The hub and the hosts make their own certificates, so your browser will warn you.
 
 Three things to try in another terminal, after `source {directory}/env`:
 
@@ -139,7 +153,7 @@ Three things to try in another terminal, after `source {directory}/env`:
        kubectl get nodes,pods -A -o wide
        kubectl exec -n web deploy/web -- nslookup web.web.svc.cluster.local
 
-  2. See what a new operating system would do to each host.
+  2. See what a new OS image would do to each host.
        corbel plan -f {directory}/os-upgrade.yaml --rehearse
 
   3. Install it, and watch the request counter below while the hosts reboot. It takes about eight minutes.

@@ -37,3 +37,8 @@ def test_the_addresses_that_the_demo_prints_work(printed, browser):
     browser.driver.get(addresses["Console"])
     browser.set_up(printed)
     browser.see("3 of 3 ready", within="shop-1")
+
+    browser.driver.get(addresses["Local UI"])
+    user, password = re.search(r"as (\w+) with the password (\S+)", printed).groups()
+    browser.submit({"User": user, "Password": password}, "Sign in")
+    browser.see("shop-1")
