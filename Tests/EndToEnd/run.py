@@ -26,8 +26,9 @@ SHORT_PERIODS = {"healthSeconds": 3, "settleSeconds": 3, "trialSeconds": 12}
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
     "bad-settings", "certificate-renewal", "cis", "damaged-files", "etcd-full", "forecasts", "kubernetes-upgrade",
-    "kubernetes-upgrade-broken", "quickstart", "reference-site", "rehearsal", "repair", "restore", "rotate-ca", "site-operations",
-    "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds", "without-kube-proxy",
+    "kubernetes-upgrade-broken", "quickstart", "reference-site", "rehearsal", "repair", "restore", "rotate-ca",
+    "site-operations", "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds",
+    "without-kube-proxy",
 }
 
 

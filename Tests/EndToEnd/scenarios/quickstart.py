@@ -1,24 +1,25 @@
-"""The commands of the guide to a first site lead from an empty hub to three nodes.
+"""The commands of the guide to a first site lead from an empty hub to three nodes, and the next guides work there.
 
 The downloads come from local mirrors, and the pod network is the lab's. The hosts are containers, so they start from the
-system and the settings in the ISO, without its boot loader and its installation."""
+OS image and the settings in the ISO, without its boot loader and its installation."""
 
 import json
 import os
-import re
 import shlex
 import shutil
 import subprocess
 from pathlib import Path
 
-from lab import mirrors, programs, systems
+from lab import containers, guides, mirrors, programs, systems
 from lab.shell import CORBEL, PROJECT, run as execute
 from scenario import PROVISIONING, Scenario
 
 ON_REQUEST = True
 EMPTY_HUB = True
-GUIDE = PROJECT / "docs/how-to/set-up-a-first-site.md"
+NEXT_GUIDES = ["deploy-an-application", "back-up-a-cluster", "use-a-cluster-template", "share-packs-and-profiles"]
 NOBODY = 65534
+NGINX_CONFIGURATION = b"""daemon off; user nobody nogroup; pid /pid; error_log stderr; events {}
+http { access_log off; server { listen 80; return 200; } }"""
 
 
 def prepare(directory: Path):
@@ -29,19 +30,24 @@ def prepare(directory: Path):
         execute("strip", "-o", programs_directory / name, program)
     shutil.copy(programs.helm() / "helm", programs_directory)
     shutil.copy(programs.kubernetes() / "kubectl", programs_directory)
+    nginx = containers.nginx_image()
+    nginx.layers.append({"nginx.conf": NGINX_CONFIGURATION, "var/lib/nginx/empty": b""})
+    nginx.config["Cmd"] = ["nginx", "-e", "stderr", "-c", "/nginx.conf"]
+    containers.write_layout(directory / "nginx", nginx)
     shutil.copytree(PROJECT / "packaging", directory / "release/packaging")
+    execute(PROJECT / "packaging/build-deb", programs_directory, PROJECT / "LICENSE", "0.1.0", directory,
+            env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"})
 
 
 def run(test: Scenario):
     lab = test.lab
-    steps = GUIDE.read_text().partition("\n## Steps\n")[2].partition("\n## ")[0]
-    commands = [shlex.split(block) for block in re.findall(r"```shell\n(.*?)```", steps, re.DOTALL)]
+    commands = [shlex.split(text) for language, _, text in guides.blocks("set-up-a-first-site") if language == "shell"]
     test.require("the guide has five commands", len(commands) == 5, [" ".join(words[:3]) for words in commands])
     _, init, download, create, get_nodes = commands
-    test.say("not run: the installation of the Debian package, and --hub-name, which starts its service")
 
     user = User(lab.directory, lab.hub.kubeconfig)
     bundle = build_bundle(test, user.home / "starter.tar")
+    check_package(test, init, download, bundle)
     option = init.index("--hub-name")
     init[option:option + 2] = ["--from", str(bundle)]
     test.say(user.run(init))
@@ -55,6 +61,19 @@ def run(test: Scenario):
     nodes = user.run(get_nodes)
     test.say(nodes)
     test.check("kubectl shows three ready nodes", nodes.count(" Ready ") == len(hosts))
+    test.check("no host has rebooted to install the OS image that it runs", all(len(host.boots) == 1 for host in hosts),
+               {host.name: len(host.boots) for host in hosts})
+
+    user.run(["corbel", "image", "push", str(lab.directory / "nginx"), "docker.io/library/nginx:1.27"])
+    for guide in NEXT_GUIDES:
+        test.say(guides.follow(guide, user.home, user.run))
+        test.check(f"a reader can follow the guide {guide}", True)
+    download[-1] = "north.iso"
+    test.expect("the other project gets the profile", lambda: (
+        "starter" in (seen := user.run(["corbel", "profile", "list", "-n", "north"])), seen), 600)
+    test.say(user.run([*download, "-n", "north"]))
+    test.say(user.run("corbel cluster create kiosk -n north --hosts a --air-gapped --allow-unregistered --dry-run".split()))
+    test.say(user.run("corbel cluster remove-profile shop-1 web --yes".split()))
 
 
 def build_bundle(test: Scenario, bundle: Path) -> Path:
@@ -70,6 +89,26 @@ def build_bundle(test: Scenario, bundle: Path) -> Path:
                 test.say(line.rstrip(), "…")
     test.require("`corbel init` builds the starter content from the mirrors", build.returncode == 0)
     return bundle
+
+
+def check_package(test: Scenario, init: list[str], download: list[str], bundle: Path):
+    """Runs the first three commands on a Debian with systemd. The rest of the scenario uses the lab's own hub."""
+    machine = test.lab.add_plain_machine()
+    test.expect("a machine runs Debian", lambda: (
+        "active" in machine.run("sh", "-c", "[ -x /root/corbel-agent ] && systemctl is-active multi-user.target"), ""))
+    for file in [next(test.lab.directory.glob("corbel_*.deb")), bundle, bundle.with_suffix(".pub")]:
+        shutil.copy(file, machine.path("/root"))
+    script = f"""cd /root; export HOME=/root; echo 127.0.0.1 hub.example.com >> /etc/hosts
+        dpkg --install --force-depends corbel_*.deb > /dev/null 2>&1
+        {shlex.join(init)} --from {bundle.name}; {shlex.join(download)}; systemctl is-enabled corbel"""
+    output = machine.run("sh", "-ec", "exec 2>&1; " + script)
+    test.say(output)
+    test.check("the package's hub runs under systemd, and gives out an installer", machine.path("/root/corbel.iso").exists())
+    page = execute("curl", "--silent", "--insecure", "--noproxy", "*", f"https://{machine.address}:7443/docs/tutorial.html")
+    test.check("that hub serves the documentation", "make demo" in page, page[:200])
+    machine.cut_power()
+    del test.lab.hosts[machine.name]
+    shutil.rmtree(machine.directory)
 
 
 def boot(test: Scenario, iso: Path, number: int):

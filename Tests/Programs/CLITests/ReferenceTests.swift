@@ -25,6 +25,35 @@ struct ReferenceTests {
         #expect(lacking.map(\.path) == [])
     }
 
+    @Test("Every command in the README and the documentation is one that `corbel` accepts")
+    func documentedCommandsParse() throws {
+        let pages = try FileManager.default.subpathsOfDirectory(atPath: "\(packageDirectory)/docs").map { "docs/\($0)" }
+        var count = 0
+        for page in ["README.md", "examples/README.md"] + pages.filter({ $0.hasSuffix(".md") }) {
+            let text = try String(contentsOfFile: "\(packageDirectory)/\(page)", encoding: .utf8)
+            for words in Self.commands(in: text) {
+                count += 1
+                do {
+                    _ = try CorbelProgram.parse(words, as: CommandLineRun.Root.self)
+                } catch {
+                    let message = CommandLineRun.Root.message(for: error)
+                    Issue.record("\(page): corbel \(words.joined(separator: " ")): \(message)")
+                }
+            }
+        }
+        #expect(count > 200)
+    }
+
+    /// Returns the arguments of each line in a `shell` block that starts with `corbel`, up to a pipe or a redirection.
+    private static func commands(in markdown: String) -> [[String]] {
+        let blocks = markdown.split(separator: "```shell\n").dropFirst().compactMap { $0.split(separator: "```").first }
+        return blocks.flatMap { $0.replacing("\\\n", with: " ").split(separator: "\n") }.compactMap { line in
+            let all = line.matches(of: #/(?:"[^"]*"|'[^']*'|[^\s"'])+/#).map { String($0.output) }
+            let words = all.prefix { !"|<>#&;".contains($0.first ?? " ") }.map { $0.filter { !"\"'".contains($0) } }
+            return words.first == "corbel" ? Array(words.dropFirst()) : nil
+        }
+    }
+
     @Test("The support matrix matches its table")
     func supportMatrixIsCurrent() throws {
         try compare(SupportReference.blocks, with: "docs/reference/support-matrix.md")

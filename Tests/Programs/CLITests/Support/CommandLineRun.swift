@@ -17,7 +17,7 @@ struct CommandLineRun: Sendable {
         get throws { try JSONValue(parsing: results) }
     }
 
-    private struct Root: AsyncParsableCommand {
+    struct Root: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "corbel", groupedSubcommands: CorbelCommands.groups)
     }
