@@ -583,10 +583,10 @@ let package = Package(
         tests(
             "Hub/ConsoleTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIServer", "ResourceClient", "ResourceStore",
-                "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
-                "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", "Workers",
-                "Administration", logging,
+                "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIMachinery", "APIServer", "ResourceClient",
+                "ResourceStore", "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Workers", "Profiles",
+                "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Console", "HostRegistration",
+                "Identity", "TestSupport", logging,
             ]),
         tests(
             "Hub/HostRegistrationTests",

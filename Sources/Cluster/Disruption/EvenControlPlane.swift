@@ -21,8 +21,8 @@ public struct EvenControlPlane: Sendable, Hashable {
     public var explanation: String {
         let quorum = size / 2 + 1
         let tolerated = size == 2 ? "no host" : size == 4 ? "one host" : "two hosts"
-        return "with \(size), etcd needs \(quorum) for its quorum, so it survives the loss of \(tolerated), as with "
-            + "\(size - 1), and has one more that can fail"
+        return "etcd with \(size) members needs \(quorum) for its quorum, so it survives the loss of \(tolerated), "
+            + "which is no better than etcd with \(size - 1)"
     }
 
     /// Returns how to add `host` as a worker instead.

@@ -67,7 +67,7 @@ public struct UserFacingError: Error, Hashable {
                 + "requested, and how to continue")
     }
 
-    public static let clusterHint = "run `corbel get edgeclusters -A` to list the clusters"
+    public static let clusterHint = "run `corbel cluster list -A` to list the clusters"
 
     private static func oneLine(_ text: String) -> String {
         text.split(whereSeparator: \.isNewline).joined(separator: "; ")

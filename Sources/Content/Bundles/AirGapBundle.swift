@@ -21,7 +21,7 @@ public struct AirGapBundle: Sendable {
             if root.subject != nil || AttachmentTag(name.tag ?? "") != nil { return "attachment" }
             if root.isInstaller { return "installer" }
             let type = root.descriptor.artifactType
-            return type == .systemImage ? "system" : type == .kubernetesImage ? "kubernetes" : "image"
+            return type == .systemImage ? "os-image" : type == .kubernetesImage ? "kubernetes" : "image"
         }
     }
 

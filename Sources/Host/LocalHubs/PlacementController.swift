@@ -225,7 +225,8 @@ public final class PlacementController: Sendable {
         }
     }
 
-    private static let closedWait = "a new OS image is on trial; the hub serves users and other hosts when that has ended"
+    private static let closedWait =
+        "a new OS image is on trial; the hub serves users and other hosts when that has ended"
     static let alreadyLinked = StatusError(
         .conflict, "this host belongs to a hub already: install it again to use it with another")
 

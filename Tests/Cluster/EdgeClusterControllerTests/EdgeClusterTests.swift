@@ -50,8 +50,8 @@ import Testing
             (
                 #"[{"name":"m","role":"control-plane","hosts":["a","b"]}]"#,
                 "spec.pools[0].replicas: Invalid value: 2: a control plane has 1, 3 or 5 hosts: "
-                    + "with 2, etcd needs 2 for its quorum, so it survives the loss of no host, as with 1, and has one "
-                    + "more that can fail. To add b as a worker, move it to a new pool: "
+                    + "etcd with 2 members needs 2 for its quorum, so it survives the loss of no host, which is no "
+                    + "better than etcd with 1. To add b as a worker, move it to a new pool: "
                     + "{name: workers, role: worker, hosts: [b]}"
             ),
             (

@@ -98,7 +98,7 @@ extension Mistake {
         ) { $0.infra = $0.infra.replacing("1.33.6", with: "1.25.16") },
         Mistake(
             "no pack for an infrastructure layer", .packMissing,
-            "\(infra), layer csi: a storage (CSI) layer must have a pack",
+            "\(infra), layer csi: a layer of type csi must have a pack",
             field: "spec.layers[3].pack"
         ) { $0.infra = $0.infra.replacing("\n    pack: {name: csi-rook, version: 1.18.0}", with: "") },
         Mistake(

@@ -30,7 +30,7 @@ struct TrialRecoveryTests {
     }
 
     @Test(
-        "The machine restarts out of a trial, even if only the journal is readable, but not out of a committed OS image",
+        "The machine restarts out of a trial, even if only the journal is readable, but not out of a committed slot",
         arguments: [(Slot.b, [], true), (.a, [], false), (.a, trial, false), (nil, trial, true), (nil, [], false)])
     func restartsFromTrial(committed: Slot?, journal: [UInt8], restarts: Bool) async throws {
         let copy = committed.map { Result.success(BootVariables(committed: $0).encode()) } ?? .failure(Self.unmounted)

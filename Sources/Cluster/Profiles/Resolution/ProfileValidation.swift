@@ -121,7 +121,8 @@ struct ProfileValidation {
     private mutating func checkPack(_ layer: ProfileLayer, field: String) {
         guard let pack = layer.pack else {
             if layer.type.isInfrastructure {
-                report(.packMissing, layer: layer, field: field, "a \(layer.type.title) layer must have a pack")
+                report(
+                    .packMissing, layer: layer, field: field, "a layer of type \(layer.type.rawValue) must have a pack")
             } else if layer.manifests.isEmpty {
                 report(.packMissing, layer: layer, field: field, "an add-on layer must have a pack or manifests")
             } else if !layer.presets.isEmpty {

@@ -344,7 +344,7 @@ struct RevisionRendering {
             let message = "the image reference must not contain a sensitive variable"
             report(.sensitiveValue, index, path: field, value: nil, message)
         } else if image.isEmpty || image.contains(where: \.isWhitespace) {
-            let content = layer.type == .os ? "operating-system" : "Kubernetes"
+            let content = layer.type == .os ? "OS" : "Kubernetes"
             report(.imageMissing, index, path: field, value: uri, "\(field) must specify the \(content) image")
         } else if image.contains("@"), ImageDigest.of(reference: image) == nil {
             let message = "a digest must be @sha256: and 64 hexadecimal digits"

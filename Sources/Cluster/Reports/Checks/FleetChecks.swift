@@ -10,9 +10,9 @@ public enum FleetChecks {
         let place = namespace.map { "in the namespace \($0)" } ?? "in all namespaces"
         guard count == 0 else { return .ok(name, "\(count) \(place)") }
         return .warning(
-            name, "there are none \(place)",
+            name, namespace == nil ? "no project has a cluster" : "there are none \(place)",
             hint: namespace == nil
-                ? "run `corbel apply -f FILE` to create one" : "run `corbel cluster check -A` to check all namespaces")
+                ? "run `corbel cluster create` to create one" : "run `corbel cluster check -A` to check all namespaces")
     }
 
     /// Reports how many hosts are free, and the problems of each host that is not revoked.

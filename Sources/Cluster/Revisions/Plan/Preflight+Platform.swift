@@ -17,7 +17,8 @@ extension Preflight {
         if !target.isAgentMode, path != nil {
             return finding(
                 "is in agent mode, and cannot install an OS image",
-                remedy: "set options.system.uri to \(AgentMode.systemURI), or use a host with one of Corbel's OS images")
+                remedy: "set options.system.uri to \(AgentMode.systemURI), or use a host with one of Corbel's OS images"
+            )
         }
         if target.distribution == .canonical, let path, path != AgentMode.defaultPath {
             return finding(

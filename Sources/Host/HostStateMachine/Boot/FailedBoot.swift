@@ -1,5 +1,5 @@
-/// How the last boot of a slot on trial ended, as far as the previous OS image can tell after the boot loader has fallen
-/// back to it.
+/// How the last boot of a slot on trial ended, as far as the previous OS image can tell after the boot loader has
+/// fallen back to it.
 public enum FailedBoot: Sendable, Hashable {
     /// The boot has left no trace, so the system's first program never ran.
     case neverStarted

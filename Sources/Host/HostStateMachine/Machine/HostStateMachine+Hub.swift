@@ -1,7 +1,7 @@
 import CorbelAPI
 
-/// What a host needs the hub itself for: its task while it belongs to no cluster, and the test of whether a new OS image
-/// is to blame for not reaching the hub.
+/// What a host needs the hub itself for: its task while it belongs to no cluster, and the test of whether a new OS
+/// image is to blame for not reaching the hub.
 extension HostStateMachine {
     /// Lets the hub's standalone task, or its withdrawal, take the place of the spec while no cluster wants the host.
     mutating func followStandaloneSpec() {

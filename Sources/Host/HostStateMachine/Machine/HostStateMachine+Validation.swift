@@ -93,8 +93,8 @@ extension HostStateMachine {
         }
     }
 
-    /// Rolls back a new OS image that fails even without Kubernetes. A host without a network would otherwise try to join
-    /// forever, since its cluster seems to be unavailable.
+    /// Rolls back a new OS image that fails even without Kubernetes. A host without a network would otherwise try to
+    /// join forever, since its cluster seems to be unavailable.
     private mutating func enforceBootstrapDeadline(_ progress: TaskProgress) {
         guard progress.task.type == .bootstrap, progress.step == .applying, let world, world.isOnTrial,
             !world.hasDatastoreMember, moment.uptime >= progress.task.validateTimeout,

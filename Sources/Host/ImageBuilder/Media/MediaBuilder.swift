@@ -158,7 +158,8 @@ public struct MediaBuilder: Sendable {
         var keys: [String: String] = [:]
         for key in host.trustedKeys + [image.signerKey].compactMap(\.self) { keys[key.keyID] = try key.pem.text }
         if keys.isEmpty {
-            progress("warning: the OS image is not signed and there is no --trusted-key, so hosts will accept any image")
+            progress(
+                "warning: the OS image is not signed and there is no --trusted-key, so hosts will accept any image")
         }
         progress("building the boot loader")
         let secureBoot = secureBootKeys(of: host)

@@ -61,7 +61,7 @@ public struct SystemBuilder: Sendable {
             try await source.unpack(to: tree, scratch: scratch, environment: environment, builder: containerfiles)
             let contents = try await SystemContents(of: tree, needsKernel: !writer.isForContainers)
             if !contents.hasContainerd {
-                writer.progress("warning: the image has no containerd, so its hosts cannot join a cluster")
+                writer.progress("the image has no containerd, so it suits an installer, but not the hosts of a cluster")
             }
             if try await !tree.hasProgram("chronyd") {
                 writer.progress(

@@ -63,7 +63,7 @@ struct KeyRotationService: Sendable {
             throw StatusError(
                 .conflict,
                 "no backup has the new keys, and hosts would not trust a hub that is restored from an earlier one: "
-                    + "make a backup first")
+                    + "run `corbel backup create` first")
         }
         try record.finish(after: keys)
         try await record.save(in: store)

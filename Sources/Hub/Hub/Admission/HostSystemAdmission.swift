@@ -43,7 +43,8 @@ struct HostSystemAdmission: AdmissionPlugin {
                 "spec.os.validateTimeout", .string(system.validateTimeout.goNotation), "must be from 1m to 24h")
         }
         guard host.inventory.installationPath == nil else {
-            return .forbidden("spec.os", "the host is in agent mode: update its operating system with that system's own tools")
+            return .forbidden(
+                "spec.os", "the host is in agent mode: update its operating system with that system's own tools")
         }
         guard let name = host.consumerCluster else { return nil }
         let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: name)

@@ -110,7 +110,8 @@ struct HostSystemReconciler: Reconciler {
         }
         let booted = host.slots.flatMap { $0.booted == .b ? $0.b : $0.a }
         guard booted?.digest == task.target?.osDigest else {
-            let message = "the OS image no longer boots, and the boot loader fell back to \(booted?.version ?? "another")"
+            let message =
+                "the OS image no longer boots, and the boot loader fell back to \(booted?.version ?? "another")"
             return Condition(.upToDate, .isFalse, reason: .notUpToDate, message: message)
         }
         return Condition(.upToDate, .isTrue, reason: .upToDate)

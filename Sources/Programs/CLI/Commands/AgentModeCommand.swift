@@ -72,7 +72,8 @@ struct AgentModeCommand: ParsableCommand {
             let document = try await context.userData(userData)
             guard try !HostUserData(document).registration.isLocal else {
                 throw UserFacingError(
-                    "corbel.managementMode: local needs one of Corbel's OS images", hint: "name a hub in corbel.hub instead")
+                    "corbel.managementMode: local needs one of Corbel's OS images",
+                    hint: "name a hub in corbel.hub instead")
             }
             let stages = [StageName.beforeInstall, .afterInstallChroot, .afterInstall].flatMap(\.keys)
             let unused: [[String]] = [["install"]] + stages.map { ["stages", $0] }

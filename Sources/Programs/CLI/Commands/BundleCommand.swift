@@ -63,6 +63,11 @@ struct BundleCommand: ParsableCommand {
         var key: String?
 
         @Option(
+            help: ArgumentHelp("Also write the public key that verifies the bundle.", valueName: "file"),
+            completion: .file())
+        var writePublicKey: String?
+
+        @Option(
             help: ArgumentHelp("An earlier bundle whose blobs to leave out.", valueName: "file"), completion: .file())
         var since: String?
 
@@ -74,8 +79,8 @@ struct BundleCommand: ParsableCommand {
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
-            guard try await !context.files.exists(context.absolute(file)) else {
-                throw UserFacingError("\(file) exists already", hint: "name a new file, or remove this one first")
+            for case let name? in [file, writePublicKey] where try await context.files.exists(context.absolute(name)) {
+                throw UserFacingError("\(name) exists already", hint: "name a new file, or remove this one first")
             }
             guard let signer = try await context.signer(key) else {
                 throw UserFacingError("there is no key to sign the bundle with", hint: "pass --key")
@@ -100,6 +105,12 @@ struct BundleCommand: ParsableCommand {
                     try await BundleWriter(mirror: mirror, files: context.files, signer: signer, time: context.time)
                         .write(contents, images: images, since: base, to: context.absolute(file))
                 }
+            }
+            if let writePublicKey {
+                let path = context.absolute(writePublicKey)
+                try await context.files.writeDurably(path, try signer.verifier.pem.bytes, mode: 0o644)
+                context.progress.event(
+                    "wrote the public key to \(writePublicKey); its ID is \(try signer.verifier.keyID)")
             }
             context.show(try await context.bundle(file, publicKey: nil), as: options.output)
             return 0

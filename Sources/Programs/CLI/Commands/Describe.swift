@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import KubeClient
+import Operations
 import Planning
 import Reports
 import ResourceClient
@@ -33,7 +34,13 @@ struct Describe: TerminalCommand {
             let (client, kinds) = try await connection.discovering()
             let definition = try kinds.resolve(target.kind)
             let namespace = definition.isNamespaced ? connection.namespace : ""
-            var object = try await client.get(ObjectKey(definition.groupKind, namespace: namespace, name: name))
+            let key = ObjectKey(definition.groupKind, namespace: namespace, name: name)
+            var object =
+                if key.kind == ClusterProfile.groupKind, try await !client.exists(key) {
+                    Unstructured(try await client.profile(name, in: namespace))
+                } else {
+                    try await client.get(key)
+                }
             if object.hasKind(Secret.groupKind) {
                 object.json["data"] = JSONValue(Secret(object).encodedData.mapValues { _ in "(hidden)" })
                 object.json["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"] = nil

@@ -33,7 +33,7 @@ struct Host: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List hosts with their state.", discussion: "  corbel host list -o wide")
 
-        @OptionGroup var options: GlobalOptions
+        @OptionGroup var options: ListingOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.list(EdgeHost.groupKind, "hosts", options)

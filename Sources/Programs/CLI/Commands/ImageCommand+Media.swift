@@ -35,7 +35,8 @@ extension ImageCommand {
     /// What a new host gets.
     struct NewHostOptions: ParsableArguments, Sendable {
         @Option(
-            help: ArgumentHelp("The first OS image, from `corbel image build`.", valueName: "file"), completion: .file())
+            help: ArgumentHelp("The first OS image, from `corbel image build`.", valueName: "file"), completion: .file()
+        )
         var osImage: String
 
         @Option(
@@ -85,7 +86,7 @@ extension ImageCommand {
         static let configuration = CommandConfiguration(
             commandName: "iso", abstract: "Write an installer for any number of machines.",
             discussion: """
-                The ISO boots with BIOS and UEFI, as a CD or written to a USB stick. It installs its system on the \
+                The ISO boots with BIOS and UEFI, as a CD or written to a USB stick. It installs its OS image on the \
                 machine's only empty disk. The host then registers, and downloads what its profile names.
 
                   corbel image iso --os-image base.img --user-data hub.yaml --out installer.iso

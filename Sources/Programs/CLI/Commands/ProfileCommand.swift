@@ -12,7 +12,7 @@ struct ProfileCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the profiles of a project.", discussion: "  corbel profile list")
 
-        @OptionGroup var options: GlobalOptions
+        @OptionGroup var options: ListingOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.list(ClusterProfile.groupKind, "profiles", options)

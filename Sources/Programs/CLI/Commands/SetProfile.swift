@@ -24,13 +24,13 @@ struct SetProfile: TerminalCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The profile, as the clusters name it.")
+    @Argument(help: "The profile, as the clusters name it.", completion: .profileNames)
     var profile: String
 
     @Argument(help: "The version, or latest to follow the newest one.")
     var version: String
 
-    @Argument(help: "The clusters.")
+    @Argument(help: "The clusters.", completion: .clusters)
     var names: [String] = []
 
     @Option(name: [.customShort("l"), .long], help: "Only clusters with these labels, such as region=north.")
@@ -93,7 +93,8 @@ struct SetProfile: TerminalCommand {
         let changed = report.applied.filter { $0.action != .unchanged }
         guard !changed.isEmpty else { return "no cluster was changed\n" }
         let clusters = all ? ["--all"] : names + (selector.map { ["--selector '\($0)'"] } ?? [])
-        let approval = (["corbel fleet start NAME"] + clusters).joined(separator: " ")
+        let fleet = (["corbel fleet start NAME"] + clusters).joined(separator: " ")
+        let approval = changed.count == 1 && names.count == 1 ? "corbel approve \(names[0])" : fleet
         return changed.map { $0.line + "\n" }.joined() + """
             to continue, review and approve their updates:
                 corbel plan -n \(namespace)

@@ -87,7 +87,7 @@ struct Token: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the tokens that hosts can register with.", discussion: "  corbel token list -o wide")
 
-        @OptionGroup var options: GlobalOptions
+        @OptionGroup var options: ListingOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.list(RegistrationToken.groupKind, "registration tokens", options)

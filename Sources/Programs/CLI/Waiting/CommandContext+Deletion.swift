@@ -21,7 +21,10 @@ extension CommandContext {
             client: client, time: time, progress: progress, timeout: waiting.limit, awaited: "been deleted")
         _ = try await waiter.wait(for: object.key) { [progress] current -> Bool? in
             guard let current, current.uid == object.uid else { return true }
-            let finalizers = current.finalizers.map { $0 == Finalizer.usedByCluster ? "a cluster still uses it" : $0 }
+            let finalizers = current.finalizers.map { name in
+                if name == Finalizer.usedByCluster { return "a cluster still uses it" }
+                return current.hasKind(Tenant.groupKind) ? "its projects are being deleted" : name
+            }
             let blocker = current.waits.first?.message ?? finalizers.joined(separator: ", ")
             progress.event("\(object.name) is being deleted\(blocker.isEmpty ? "" : "; waiting: \(blocker)")")
             return nil

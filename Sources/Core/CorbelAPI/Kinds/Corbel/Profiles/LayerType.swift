@@ -8,7 +8,7 @@ public enum LayerType: String, CaseIterable, Comparable, FieldValue {
     /// The name of the layer type in messages.
     public var title: String {
         switch self {
-        case .os: "operating-system"
+        case .os: "OS"
         case .k8s: "Kubernetes"
         case .cni: "network (CNI)"
         case .csi: "storage (CSI)"
