@@ -64,7 +64,7 @@ def expect_ready(console, *hosts: str):
     console.wait(f"the cluster consists of {hosts}", lambda: (
         console.texts(".host-tile strong") == list(hosts)
         and f"Hosts ready {len(hosts)} of {len(hosts)}" in console.text()
-        and "Green" in console.text("Node heartbeat")), JOINING)
+        and "Healthy" in console.text("Node heartbeat")), JOINING)
     if KUBECONFIG.exists():
         console.wait(f"kubectl lists {hosts} as ready", lambda: [
             line.split()[:2] for line in kubectl("get", "nodes", "--no-headers").splitlines()
@@ -107,9 +107,9 @@ def test_create_the_cluster(console):
 def test_read_its_health(console):
     open_cluster(console)
     for check in ["Node heartbeat", "Pod status", "Profile drift", "etcd health"]:
-        console.see("Green", within=check, seconds=SOON)
+        console.see("Healthy", within=check, seconds=SOON)
     # Each host of the lab reports the load of the whole machine.
-    console.wait("the usage is reported", lambda: re.search("Green|Yellow", console.text("Resource utilization")), SOON)
+    console.wait("the usage is reported", lambda: re.search("Healthy|Degraded", console.text("Resource utilization")), SOON)
     assert "etcd leader" in console.text("host-1") and f"Slot A, booted {FIRST_VERSION}" in console.text("host-1")
 
 

@@ -38,8 +38,10 @@ def test_a_draft_outlives_a_visit_to_another_page(console):
     console.submit({"Values as YAML": "retention: 7d\n"}, "Check")
     console.fill({"Values as YAML": "retention: 9d\n"})
     console.click("Hosts")
-    with console.next_page():
-        console.driver.back()
+    console.driver.back()
+    # The browser may show the page as it was. Loading it again must not send the form again.
+    console.driver.refresh()
+    console.see("Unsaved draft")
     console.inspect("profile-editor-draft")
     console.click("Continue with the draft")
     assert console.value("Values as YAML") == "retention: 9d\n"

@@ -37,8 +37,8 @@ struct ClusterPageTests {
             ["name": "PodStatus", "level": "Yellow", "since": since], ["name": "Datastore", "level": "Green"],
         ]
         let current = overview(status)
-        #expect(text(of: current, from: "Pod status", to: "</tr>").hasSuffix("web crashes Yellow 5m ago Current"))
-        #expect(text(of: current, from: "etcd health", to: "</tr>").hasSuffix("Green – Current"))
+        #expect(text(of: current, from: "Pod status", to: "</tr>").hasSuffix("web crashes Degraded 5m ago Current"))
+        #expect(text(of: current, from: "etcd health", to: "</tr>").hasSuffix("Healthy – Current"))
         #expect(text(of: current, from: "Profile drift", to: "</tr>").hasSuffix("Unknown – None yet"))
 
         status["health"] = [
@@ -46,7 +46,7 @@ struct ClusterPageTests {
             "lastHeartbeatTime": .string((Self.now - .seconds(7200)).rfc3339),
         ]
         let old = overview(status)
-        #expect(text(of: old, from: "etcd health", to: "</tr>").hasSuffix("Was green – 120m ago"))
+        #expect(text(of: old, from: "etcd health", to: "</tr>").hasSuffix("Was healthy – 120m ago"))
         #expect(!old.contains("badge success") && old.contains("web crashes"))
     }
 

@@ -55,7 +55,8 @@ struct SetSystemTests {
                 #expect(halted.code == 1 && halted.results == "edgehost.corbel.dev/a runs os:2.0.0\n", "\(halted)")
                 #expect(halted.progress.contains("BootFailed: it hung"), "\(halted)")
                 #expect(try await hub.client.find(EdgeHost.self, namespace: "default", name: "c")?.system == nil)
-                #expect(try await hub.corbel("get", "edgehosts").results.contains("os:2.0.0 (BootFailed)"))
+                #expect(
+                    try await hub.corbel("get", "edgehosts", "-o", "wide").results.contains("os:2.0.0 (BootFailed)"))
                 let retried = try await hub.corbel("host", "set-image", "b", "os:2.0.0", "--retry")
                 #expect(retried.code == 0, "\(retried)")
             }

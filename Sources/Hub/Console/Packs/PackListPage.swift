@@ -54,7 +54,7 @@ struct PackListPage: Page {
     }
 
     private var filters: HTML {
-        let types = LayerType.allCases.map { Choice($0.rawValue, $0.label) }
+        let types = LayerType.allCases.map { Choice($0.rawValue, $0.title) }
         let offers = registries.map {
             Choice(Self.value(of: $0), "Registry \($0.name) (\(TenantName.shortName($0.namespace)))")
         }
@@ -88,7 +88,7 @@ struct PackListPage: Page {
                 if pack.title != pack.name { HTML.muted(" \(pack.name)") }
                 HTML.detail(pack.summary)
             })
-        let type = TableColumn<PackListing>("Type") { $0.layer?.label ?? "chart" }
+        let type = TableColumn<PackListing>("Type") { $0.layer?.title ?? "chart" }
         let versions = TableColumn<PackListing>("Versions") { pack in
             HTML.tags(Array(pack.versions.prefix(3)))
             if pack.versions.count > 3 { HTML.muted(" and \(pack.versions.count - 3) more") }

@@ -80,7 +80,7 @@ struct PackPage: Page {
         return HTML.card("Pack") {
             HTML.facts {
                 HTML.fact("Name", pack.packName)
-                HTML.fact("Type", pack.layer.label)
+                HTML.fact("Type", pack.layer.title)
                 HTML.fact("Project", TenantName.shortName(project))
                 if let registry = pack.registry { HTML.fact("Registry", registry) }
                 HTML(listed)

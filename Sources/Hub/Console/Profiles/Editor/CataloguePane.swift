@@ -46,7 +46,7 @@ struct CataloguePane {
         let version = pack.versions.first ?? ""
         let words = ["use-pack", (pack.layer ?? .addon).rawValue, pack.name, pack.registry ?? "-", version]
         return [
-            HTML([HTML(text: pack.title), HTML.detail(pack.summary)]), HTML(text: pack.layer?.label ?? "chart"),
+            HTML([HTML(text: pack.title), HTML.detail(pack.summary)]), HTML(text: pack.layer?.title ?? "chart"),
             HTML(text: version), form.button("Use \(pack.name)", value: words.joined(separator: " "), style: .small),
         ]
     }

@@ -20,7 +20,7 @@ struct LayerPane {
     }
 
     private var identity: HTML {
-        let types = LayerType.allCases.map { Choice($0.rawValue, $0.label) }
+        let types = LayerType.allCases.map { Choice($0.rawValue, $0.title) }
         return HTML.columns {
             form.text("name", "Name", value: layer.name, path: "\(path).name", isRequired: true)
             form.select("type", "Type", types, value: layer.type.rawValue, path: "\(path).type")
