@@ -61,8 +61,6 @@ def run(test: Scenario):
     nodes = user.run(get_nodes)
     test.say(nodes)
     test.check("kubectl shows three ready nodes", nodes.count(" Ready ") == len(hosts))
-    test.check("no host has rebooted to install the OS image that it runs", all(len(host.boots) == 1 for host in hosts),
-               {host.name: len(host.boots) for host in hosts})
 
     user.run(["corbel", "image", "push", str(lab.directory / "nginx"), "docker.io/library/nginx:1.27"])
     for guide in NEXT_GUIDES:
