@@ -31,18 +31,19 @@ MODULE_LICENSE("GPL");
 
 
 @pytest.mark.parametrize("recipe, suite", [("debian-12", "bookworm"), ("debian-13", "trixie")])
-def test_added_package_and_module(site, tmp_path, recipe, suite):
+def test_added_package_and_module(site, recipe, suite):
     """A host boots the image, runs the added package, and loads the module that the build has compiled."""
-    context, image, disk = tmp_path / "shop", tmp_path / "shop.img", tmp_path / "host.qcow2"
-    context.mkdir()
+    work = site.directory / f"build-{recipe}"
+    context, image, disk = work / "shop", work / "shop.img", work / "host.qcow2"
+    context.mkdir(parents=True)
     (context / "Containerfile").write_text(CONTAINERFILE.format(recipe=recipe))
     (context / "till.c").write_text(MODULE)
-    (tmp_path / "storage.conf").write_text(
-        f'[storage]\ndriver = "overlay"\ngraphroot = "{tmp_path}/storage"\nrunroot = "{tmp_path}/run"\n')
+    (work / "storage.conf").write_text(
+        f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/storage"\nrunroot = "{work}/run"\n')
     run("unshare", "--mount", CORBEL, "image", "build", "--from", context / "Containerfile", "--name", "shop",
         "--version", "1.0.0", "--agent", systems.agent(), "--no-push", "--out", image,
-        "--build-arg", f"BASE=oci:{base_image(suite, tmp_path)}",
-        env=os.environ | {"CONTAINERS_STORAGE_CONF": str(tmp_path / "storage.conf"),
+        "--build-arg", f"BASE=oci:{base_image(suite, work)}",
+        env=os.environ | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"),
                           "CORBEL_PACKAGING": str(PROJECT / "packaging")})
     step = {"commands": ["hello > /dev/null && modprobe till"]}
     user_data = {"install": {"system": {"size": 2048}}, "stages": {"boot": [step]}}
