@@ -27,6 +27,8 @@ def test_the_editor_shows_a_chart_and_checks_its_values_without_a_cluster(browse
     browser.click("Check")
     browser.see("The hub has found no problems")
 
+    browser.submit({"Values as YAML": "charts: {web: {replicaCount: many}}\n"}, "Check")
+    browser.see("must be of type integer")
     browser.submit({"Values as YAML": "charts:\n  web:\n    image: {tag: '1.27'} # pinned\nreplicaCount: 2\n"}, "Check")
     browser.see("Warning at line 4")
     browser.press("The default values of the chart web")

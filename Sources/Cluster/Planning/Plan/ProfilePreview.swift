@@ -17,6 +17,8 @@ public struct ProfilePreview: Sendable {
     public var cluster: String
     public var effect: Effect
     public var warnings: [Finding] = []
+    /// Why an API server would refuse objects of the layers. Only the first cluster is checked.
+    public var refusals: [String] = []
 
     /// Plans the named clusters of the profile's project with `profile` in place of the stored one. Writes nothing.
     ///
@@ -28,7 +30,7 @@ public struct ProfilePreview: Sendable {
         let snapshot = try await PlanSnapshot(client, planning: planning, clusters: clusters, with: profile)
         var previews: [ProfilePreview] = []
         for cluster in snapshot.clusters {
-            previews.append(try await preview(try await snapshot.input(for: cluster)))
+            previews.append(try await preview(try await snapshot.input(for: cluster), checksObjects: previews.isEmpty))
         }
         return previews
     }
@@ -49,20 +51,23 @@ public struct ProfilePreview: Sendable {
         func isOwn(_ message: String) -> Bool {
             profile.layers.contains { layer in [":", ","].contains { message.contains("layer \(layer.name)\($0)") } }
         }
-        let preview = try await preview(input)
+        let preview = try await preview(input, checksObjects: true)
         guard case .invalid(let problems, _) = preview.effect else {
-            return preview.warnings.map(\.message).filter(isOwn)
+            return preview.warnings.map(\.message).filter(isOwn) + preview.refusals
         }
         return problems.contains(where: isOwn) ? problems.filter(isOwn) : nil
     }
 
-    private static func preview(_ input: PlanInput) async throws -> ProfilePreview {
+    private static func preview(_ input: PlanInput, checksObjects: Bool) async throws -> ProfilePreview {
         let cluster = input.cluster
         do {
             let plan = try await input.plan()
             let isNew = plan.plan.hasChanges && plan.revision.name != cluster.latestRevision
+            let findings =
+                checksObjects && isNew ? try await input.planning.check(plan.revision, of: cluster).findings : []
             return ProfilePreview(
-                cluster: cluster.name, effect: isNew ? .update(plan.plan) : .unchanged, warnings: plan.plan.warnings)
+                cluster: cluster.name, effect: isNew ? .update(plan.plan) : .unchanged, warnings: plan.plan.warnings,
+                refusals: findings.filter { $0.reason == .objectRefused }.map(\.message))
         } catch let error as UserFacingError {
             let listed = error.lines.dropFirst().map { String($0.drop(while: \.isWhitespace)) }
             let only = String(error.message.trimmingPrefix("\(cluster.name) cannot be planned: "))

@@ -34,8 +34,8 @@ struct ProfileReview: Sendable {
             let finding = Finding(planned: warning, isError: false, in: result)
             if !finding.field.isEmpty { findings.append(finding) }
         }
-        return findings
-            + (sampleFindings ?? []).prefix(Finding.limit).map { Finding(planned: $0, isError: false, in: result) }
+        let others = (sampleFindings ?? []) + (previews ?? []).flatMap(\.refusals)
+        return findings + others.prefix(Finding.limit).map { Finding(planned: $0, isError: false, in: result) }
     }
 
     /// The first duplicate key in each layer's values. The hub accepts these, as Helm does, since packs have them.
