@@ -190,6 +190,19 @@ struct HostTests {
         }
     }
 
+    @Test("An ISO gets a token of its own, but only when it is downloaded")
+    func createsToken() async throws {
+        try await ScratchDirectory.with { directory in
+            let console = try await mediaConsole(scratch: directory)
+            let before = try await console.client.list(RegistrationToken.self).map(\.name)
+            let (path, fields) = ("/registration/user-data/default", ["url": "https://hub", "newToken": "yes"])
+            #expect(await console.post(path, fields.merging(["address": "x"]) { $1 }).status == 422)
+            let iso = await console.post(path, fields)
+            let new = try await console.client.list(RegistrationToken.self).filter { !before.contains($0.name) }
+            #expect(new.count == 1 && iso.bytes.contains(Array("\(new.first?.name ?? "none").".utf8)), "\(iso.status)")
+        }
+    }
+
     @Test(
         "User data that would fail at the site is not downloaded",
         arguments: [

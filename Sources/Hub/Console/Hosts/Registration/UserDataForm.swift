@@ -8,6 +8,7 @@ import OCI
 import Operations
 import PKI
 import Reports
+import ResourceClient
 import WebUI
 
 /// Gives out the settings of a site or a machine: in an installer, or as a small ISO of their own. The hub stores
@@ -30,8 +31,14 @@ struct UserDataForm {
         let choices = installers.map { Choice($0.name, "The installer \($0.name), with these settings") }
         let alone = Choice("", "Only these settings, as a second ISO beside an installer")
         let kind = form.select("installer", "ISO", choices + [alone], value: installers.first?.name ?? "")
+        let offersToken = await context.may("create", RegistrationToken.self, in: project) && token.isEmpty
+        let newToken = form.checkbox(
+            "newToken", "Create a token for this ISO", isOn: true,
+            hint: "Unless you enter a token below. Machines can then register for 30 days, without an approval.")
         return form.render(submit: "Download ISO", cancel: back, action: action) {
-            HTML.card("Registration") { HTML([kind] + fields.registration(url: url, token: token)) }
+            HTML.card("Registration") {
+                HTML([kind, offersToken ? newToken : HTML()] + fields.registration(url: url, token: token))
+            }
             HTML.card("Network", subtitle: "Only what a machine needs to reach the hub.") { HTML(fields.network) }
             HTML.card("Access and more") { HTML(fields.extras) }
         }
@@ -54,6 +61,15 @@ struct UserDataForm {
         }
         let name = "user-data-\(registration.name ?? TenantName.shortName(project)).iso"
         return Submission([.display(Unstructured(json: document))]) { _ in
+            var document = document
+            if registration.token == nil, context.form.isChecked("newToken") {
+                let secret = RegistrationSecret(from: context.services.random)
+                var token = RegistrationToken(namespace: project, name: secret.id)
+                (token.secretDigest, token.expires) = (secret.secretDigest, context.now + .seconds(30 * 86_400))
+                (token.approves, token.maxUses) = (true, 1000)
+                _ = try await context.client.create(token, by: PageContext.fieldManager)
+                document["corbel", "hub", "token"] = .string(secret.text)
+            }
             if !context.form["installer"].isEmpty { return try await installer(with: document, in: project, context) }
             do {
                 return .download(try await media.userDataISO(document), name: name)
