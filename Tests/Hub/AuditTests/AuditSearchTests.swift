@@ -53,6 +53,14 @@ struct AuditSearchTests {
         #expect(page.entries.map(\.name) == ["c4", "c3", "c2"] && page.continueToken.isEmpty)
     }
 
+    @Test("Routine requests can be left out, unless they were denied")
+    func leavesOutRoutine() throws {
+        let select = try query(["routine": "exclude"]).selector()
+        let plan = "/plan/v1/namespaces/acme--berlin/resolve"
+        #expect(select(entry(Self.ada, plan, 200)) == nil)
+        #expect(select(entry(Self.ada, plan, 403)) != nil && select(entry(Self.ada, Self.secret, 200)) != nil)
+    }
+
     @Test(
         "Each condition selects",
         arguments: [

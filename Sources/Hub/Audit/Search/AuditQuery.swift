@@ -11,8 +11,8 @@ public struct AuditQuery: Sendable, Hashable {
     public var text = ""
     /// The full or short name of the user, or of the impersonated user.
     public var user = ""
-    /// Whether to leave out the requests that hosts have made themselves.
-    public var excludesHosts = false
+    /// Whether to leave out the requests that hosts have made themselves, and those for plans.
+    public var excludesRoutine = false
     public var verb = ""
     /// A kind, such as `EdgeCluster`, or its resource, such as `edgeclusters`.
     public var kind = ""
@@ -44,7 +44,8 @@ public struct AuditQuery: Sendable, Hashable {
         tenant = parameter("tenant").map { TenantName($0) }
         text = parameter("text") ?? ""
         user = parameter("user") ?? ""
-        excludesHosts = try parsed("hosts", "include or exclude") { ["include": false, "exclude": true][$0] } ?? false
+        excludesRoutine =
+            try parsed("routine", "include or exclude") { ["include": false, "exclude": true][$0] } ?? false
         verb = parameter("verb") ?? ""
         kind = parameter("kind") ?? ""
         project = parameter("project") ?? ""
@@ -63,7 +64,7 @@ public struct AuditQuery: Sendable, Hashable {
         let all: [(name: String, value: String?)] = [
             ("tenant", tenant?.rawValue), ("text", text), ("user", user), ("verb", verb), ("kind", kind),
             ("project", project), ("outcome", outcome?.rawValue), ("since", since?.rfc3339), ("until", until?.rfc3339),
-            ("limit", String(limit)), ("continue", continueToken), ("hosts", excludesHosts ? "exclude" : nil),
+            ("limit", String(limit)), ("continue", continueToken), ("routine", excludesRoutine ? "exclude" : nil),
         ]
         return all.map { (name: $0.name, value: $0.value ?? "") }.filter { !$0.value.isEmpty }
     }
@@ -88,7 +89,8 @@ public struct AuditQuery: Sendable, Hashable {
 
     private func matches(_ entry: AuditEntry) -> Bool {
         if let outcome, entry.outcome != outcome { return false }
-        if excludesHosts, EdgeHost.key(userName: entry.user) != nil { return false }
+        let isPlan = entry.outcome == .succeeded && entry.path.hasPrefix("/plan/")
+        if excludesRoutine, isPlan || EdgeHost.key(userName: entry.user) != nil { return false }
         if let until, let time = entry.time, time > until { return false }
         guard verb.isEmpty || entry.verb == verb, project.isEmpty || entry.namespace == project else { return false }
         let users = [entry.user, entry.impersonatedUser ?? ""]

@@ -37,11 +37,11 @@ struct AuditPage: Page {
             HTML.filter(query, "kind", "Kind", Self.kinds)
             HTML.filter(query, "outcome", "Outcome", Self.outcomes)
             HTML("label", .class("audit-filter")) {
-                let state = query["hosts"] == "include" ? Attribute("checked") : nil
+                let state = query["routine"] == "include" ? Attribute("checked") : nil
                 HTML(
-                    "input", Attribute("type", "checkbox"), Attribute("name", "hosts"), Attribute("value", "include"),
+                    "input", Attribute("type", "checkbox"), Attribute("name", "routine"), Attribute("value", "include"),
                     state)
-                HTML.muted("Hosts' own requests")
+                HTML.muted("Show plans and hosts' requests")
             }
             if tenants.count > 1 { HTML.filter(query, "tenant", "Tenant", tenants.map { Choice($0) }) }
             HTML.row { HTML([input("from", "From", type: "date"), input("to", "To", type: "date")]) }

@@ -12,7 +12,7 @@ enum AuditRoutes {
         let search = try AuditQuery { name in
             switch name {
             case "text": query["search"]
-            case "hosts": query["hosts"] ?? (query["user"] == nil ? "exclude" : nil)
+            case "routine": query["routine"] ?? (query["user"] == nil ? "exclude" : nil)
             case "project": context.project
             case "since": query["from"].map { $0 + "T00:00:00Z" }
             case "until": query["to"].map { $0 + "T23:59:59Z" }
