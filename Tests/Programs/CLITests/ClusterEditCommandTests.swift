@@ -61,7 +61,8 @@ struct ClusterEditCommandTests {
                 try #require(try await hub.client.find(EdgeCluster.self, namespace: "default", name: "shop"))
             }
             try #require(try await hub.corbel("apply", "-f", "-", input: Self.addOn).code == 0)
-            try #require(try await hub.run("cluster create shop --hosts a --allow-unregistered --no-wait").code == 0)
+            let early = try await hub.run("cluster create shop --hosts a --allow-unregistered --timeout 20s")
+            try #require(early.code == 0 && early.progress.contains("these hosts register: a"), "\(early)")
             #expect(try await hub.run("cluster add-profile shop tills --no-wait").code == 1, "lanes is required")
             #expect(try await hub.run("cluster add-profile shop tills --set lanes=4 --no-wait").code == 0)
             #expect(try await cluster().profiles.map(\.name) == ["base", "tills"])

@@ -41,6 +41,8 @@ struct InstallerCommandTests {
             try await Self.storeInstaller(at: hub)
             let loopback = try await hub.corbel("installer", "download", "--out", "site.iso")
             #expect(loopback.code == 1 && loopback.progress.contains("hosts cannot reach the hub"))
+            let own = try await hub.run("installer download --out a.iso --hub-url https://localhost:7443")
+            #expect(own.code == 1 && own.progress.contains("hosts cannot reach the hub"))
             let other = try await hub.corbel("installer", "download", "--out", "a.iso", "--hub-url", "https://a:7443")
             #expect(other.code == 1 && other.progress.contains("would not trust the hub as a"), "\(other)")
             let lost = try await hub.corbel("installer", "download", "--out", "no/a.iso", "--hub-url", Self.url)

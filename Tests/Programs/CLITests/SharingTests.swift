@@ -77,7 +77,8 @@ struct SharingTests {
     @Test("When sharing ends, the project keeps its copies as its own")
     func keepsCopies() async throws {
         try await withSharing { hub in
-            #expect(try await hub.run("project share berlin --with default").progress.contains("so name default"))
+            #expect(
+                try await hub.run("project share berlin --with default").progress.contains("cannot share any itself"))
             try #require(try await hub.run("project unshare berlin").code == 0)
             try await Self.wait(for: "the profile is the project's own") {
                 try await Self.base(hub).map { $0.sharedFrom == nil } == true

@@ -33,6 +33,10 @@ public struct NewCluster: Sendable {
     ///
     /// - Throws: `UserFacingError` if a profile does not exist, or if it is not clear which one is meant.
     public func cluster(in project: String, _ client: any ResourceClient) async throws -> EdgeCluster {
+        // A user who may not read the project gets that error from the next request.
+        if (try? await client.exists(Namespace.key(name: project))) == false {
+            throw UserFacingError("there is no project \(project)", hint: "`corbel project list` shows the projects")
+        }
         var cluster = EdgeCluster(namespace: project, name: name)
         cluster.pools = pools
         if let template {

@@ -42,7 +42,10 @@ struct ProfileCatalog {
         }
         guard !bases.isEmpty else {
             throw UserFacingError(
-                "the project \(namespace) has no profile with an OS layer", hint: "`corbel init` creates one")
+                "the project \(namespace) has no profile with an OS layer",
+                hint:
+                    "`corbel init` creates one; after `corbel project share`, copying the images takes some minutes"
+            )
         }
         let names = bases.map { "\($0.profileName):\($0.version)" }.sorted().joined(separator: ", ")
         throw UserFacingError(

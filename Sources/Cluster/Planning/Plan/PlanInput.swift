@@ -121,7 +121,9 @@ struct PlanInput: Sendable {
         }
         throw UserFacingError(
             "\(cluster.name) cannot be planned", problems: problems,
-            hint: "correct these problems; nothing was changed")
+            hint: (problems.contains { $0.contains("the variable is required") }
+                ? "set each variable in spec.variables, or with --set NAME=VALUE" : "correct these problems")
+                + "; nothing was changed")
     }
 
     /// The progress of a cluster that is still being provisioned.

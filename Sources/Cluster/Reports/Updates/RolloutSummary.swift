@@ -30,11 +30,11 @@ public struct RolloutSummary: Sendable {
 
     /// One line with the phase, the finished hosts, the hosts in progress and the first wait.
     public var text: String {
-        let done = "\(update.updatedHosts) of \(update.totalHosts)"
+        let done = update.totalHosts == 0 ? "" : ", \(update.updatedHosts) of \(update.totalHosts) hosts done"
         let active = update.orderedHostStatuses.filter { $0.isInProgress }.map { "\($0.name) \($0.phaseName)" }
         let hosts = active.isEmpty ? "" : "; " + active.joined(separator: ", ")
         let wait = UpdateWaits(update: update).all.first.map { "; waiting: \($0.message)" } ?? ""
-        return "\(update.name): \(update.phaseText), \(done) hosts done\(hosts)\(wait)"
+        return "\(update.name): \(update.phaseText)\(done)\(hosts)\(wait)"
     }
 
     private var haltMessage: String { update.condition(.halted)?.message ?? "the rollout has halted" }

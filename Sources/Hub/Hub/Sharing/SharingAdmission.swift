@@ -67,7 +67,9 @@ struct SharingAdmission: AdmissionPlugin {
         for attributes in reads + [pull] where await !authorizer.allows(attributes) { throw attributes.forbiddenError }
         let all = try await client.list(Namespace.self)
         guard let sharing = all.first(where: { $0.name == source }) else { throw invalid("there is no such project") }
-        if let origin = sharing.sharedFrom { throw invalid("gets the content of \(origin) itself, so name \(origin)") }
+        if let origin = sharing.sharedFrom {
+            throw invalid("the project \(source) gets the content of \(origin), and cannot share any itself")
+        }
         if let other = all.first(where: { $0.sharedFrom == project.name }) {
             throw invalid("\(project.name) shares with \(other.name), and so cannot get another project's content")
         }

@@ -48,7 +48,7 @@ extension ClusterCommand {
         @Argument(help: "The cluster.", completion: .clusters)
         var cluster: String
 
-        @Argument(help: "The names of the profiles.", completion: .profileNames)
+        @Argument(help: "The names of the profiles.", completion: .profiles)
         var profiles: [String]
 
         func run(in context: CommandContext) async throws -> Int32 {

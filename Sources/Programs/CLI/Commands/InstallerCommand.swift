@@ -121,19 +121,23 @@ struct InstallerCommand: ParsableCommand {
             let url = hubURL ?? connection.server
             // The check of the user data reports a URL that is not one.
             guard let host = ServerURL(url)?.host.lowercased() else { return url }
-            guard hubURL != nil || host != "localhost" && host != "::1" && !host.hasPrefix("127.") else {
+            func isRemote(_ name: String) -> Bool {
+                !["localhost", "::1", "0.0.0.0", "::"].contains(name) && !name.hasPrefix("127.")
+            }
+            guard isRemote(host) else {
                 throw UserFacingError(
-                    "hosts cannot reach the hub at \(connection.server)",
+                    "hosts cannot reach the hub at \(url)",
                     hint:
                         "start the hub with --listen 0.0.0.0:7443 --tls-san NAME, and pass --hub-url https://NAME:7443")
             }
             let names = try await connection.client.document(CAHandler.path + "?names=1")["names"]?.stringList ?? []
             let wildcard = "*" + String(host.drop { $0 != "." })
             guard names.contains(where: { [host, wildcard].contains($0.lowercased()) }) else {
+                let others = Set(names.filter(isRemote)).sorted().joined(separator: " or ")
                 throw UserFacingError(
-                    "hosts would not trust the hub as \(host): its certificate is for "
-                        + Set(names).sorted().joined(separator: ", "),
-                    hint: "pass one of these names in --hub-url, or restart the hub with a further `--tls-san \(host)`")
+                    "hosts would not trust the hub as \(host), because that name is not in the hub's certificate",
+                    hint: "restart the hub with `--tls-san \(host)`"
+                        + (others.isEmpty ? "" : ", or use \(others) in --hub-url"))
             }
             return url
         }

@@ -24,7 +24,7 @@ struct SetProfile: TerminalCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    @Argument(help: "The profile, as the clusters name it.", completion: .profileNames)
+    @Argument(help: "The profile, as the clusters name it.", completion: .profiles)
     var profile: String
 
     @Argument(help: "The version, or latest to follow the newest one.")

@@ -48,7 +48,7 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
                 plan.failures.forEach(context.show)
                 return plan.failures.isEmpty ? 0 : 1
             }
-            try Self.requireFreeHosts(in: plan, of: edit, areRegistered: !awaitsHosts)
+            try Self.requireFreeHosts(in: plan, of: edit, areRegistered: !awaitsHosts, suggestsWaiting: !removes)
             guard !dryRun, plan.failures.isEmpty else {
                 context.terminal.writeResult(options.output.render(plan.report, text: plan.text))
                 plan.failuresBelowText.forEach(context.show)
@@ -59,7 +59,14 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
             try await edit.apply(with: connection.client)
             var report = ApplyReport()
             let deadline = context.time.uptime + waiting.limit
-            if !waiting.doesNotWait {
+            // Machines may take days to arrive.
+            let isEarly = awaitsHosts || (edit.original?.phase ?? .pending) == .pending
+            let absent = Self.findings(in: plan).filter { isEarly && $0.reason == .hostNotRegistered }.compactMap(
+                \.host)
+            if !absent.isEmpty {
+                context.progress.event(
+                    "the cluster continues when these hosts register: \(absent.joined(separator: ", "))")
+            } else if !waiting.doesNotWait {
                 let result = try await context.waitForCluster(edit.cluster.key, connection.client, until: deadline)
                 // Nobody has looked at the plan, so it must not include a change that was waiting for approval.
                 let isOwn = yes || context.terminal.isInteractive || edit.original?.runsDesiredRevision == true
@@ -107,18 +114,25 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
         return isShown && update.plan.downtime == nil ? update : nil
     }
 
+    private static func findings(in plan: ChangePlan) -> [Finding] {
+        (plan.report["clusters"]?.arrayValue ?? []).flatMap { $0["findings"]?.arrayValue ?? [] }.map(Finding.init)
+    }
+
     /// Refuses a new host that belongs to another cluster, or that has not registered: its name may be misspelt.
-    private static func requireFreeHosts(in plan: ChangePlan, of edit: ClusterEdit, areRegistered: Bool) throws {
+    private static func requireFreeHosts(
+        in plan: ChangePlan, of edit: ClusterEdit, areRegistered: Bool, suggestsWaiting: Bool
+    ) throws {
         let known = edit.original?.pools.flatMap { $0.hosts + $0.spares } ?? []
-        let findings = (plan.report["clusters"]?.arrayValue ?? []).flatMap { $0["findings"]?.arrayValue ?? [] }
-        let problems = findings.map(Finding.init).filter { finding in
+        let problems = findings(in: plan).filter { finding in
             (finding.reason == .hostInUse || areRegistered && finding.reason == .hostNotRegistered)
                 && !known.contains(finding.host ?? "")
         }
         guard problems.isEmpty else {
             throw UserFacingError(
                 "nothing was changed", problems: problems.map { $0.message },
-                hint: "name a host that `corbel host list` shows without a cluster")
+                hint: "name a host that `corbel host list` shows without a cluster"
+                    + (suggestsWaiting && problems.contains { $0.reason == .hostNotRegistered }
+                        ? "; for a machine that will register later, pass --allow-unregistered" : ""))
         }
     }
 

@@ -18,16 +18,13 @@ extension CompletionKind {
     static var freeHosts: CompletionKind {
         names(word: { EdgeHost($0).consumerCluster == nil ? $0.name : nil }, of: { _ in EdgeHost.definition.plural })
     }
-    /// `NAME:VERSION`.
-    static var profiles: CompletionKind { profiles { "\($0.profileName):\($0.version)" } }
-    static var profileNames: CompletionKind { profiles { $0.profileName } }
+    /// Without versions, since shells split a word at a colon.
+    static var profiles: CompletionKind {
+        names(word: { ClusterProfile($0).profileName }, of: { _ in ClusterProfile.definition.plural })
+    }
     /// The objects of the kind that an earlier word names, as in `corbel get edgehosts`.
     static var objects: CompletionKind {
         names { words in words.last { (try? KindResolver(.hub).resolve($0)) != nil } }
-    }
-
-    private static func profiles(as word: @escaping @Sendable (ClusterProfile) -> String) -> CompletionKind {
-        names(word: { word(ClusterProfile($0)) }, of: { _ in ClusterProfile.definition.plural })
     }
 
     /// - Parameters:
