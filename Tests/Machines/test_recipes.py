@@ -42,7 +42,7 @@ def test_added_package_and_module(site, recipe, suite):
         f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/storage"\nrunroot = "{work}/run"\n')
     run("unshare", "--mount", CORBEL, "image", "build", "--from", context / "Containerfile", "--name", "shop",
         "--version", "1.0.0", "--agent", systems.agent(), "--no-push", "--out", image,
-        "--build-arg", f"BASE=oci:{base_image(suite, work)}",
+        "--build-arg", f"BASE={base_image(suite, work)}",
         env=os.environ | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"),
                           "CORBEL_PACKAGING": str(PROJECT / "packaging")})
     step = {"commands": ["hello > /dev/null && modprobe till"]}
@@ -56,7 +56,7 @@ def test_added_package_and_module(site, recipe, suite):
 
 
 def base_image(suite: str, directory: Path) -> str:
-    """Returns an OCI layout and a tag, in place of Debian's official image."""
+    """Returns the name of an archive, in place of Debian's official image."""
     minimal = roots.cached_root(CACHE / "debian-roots", [
         "mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], suite])
     tree, image = directory / "tree", f"{directory}/layout:base"
@@ -66,4 +66,6 @@ def base_image(suite: str, directory: Path) -> str:
     run("umoci", "init", "--layout", directory / "layout")
     run("umoci", "new", "--image", image)
     run("umoci", "insert", "--image", image, tree, "/")
-    return image
+    archive = f"docker-archive:{directory}/base.tar"
+    run("skopeo", "copy", "--quiet", f"oci:{image}", f"{archive}:localhost/base:1")
+    return archive
