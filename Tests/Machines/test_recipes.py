@@ -46,7 +46,8 @@ def test_added_package_and_module(site, recipe, suite):
         env=os.environ | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"),
                           "CORBEL_PACKAGING": str(PROJECT / "packaging")})
     step = {"commands": ["hello > /dev/null && modprobe till"]}
-    user_data = {"install": {"system": {"size": 2048}}, "stages": {"boot": [step]}}
+    install = {"system": {"size": 2048}, "grub_options": {"extra_cmdline": "console=ttyS0"}}
+    user_data = {"install": install, "stages": {"boot": [step]}}
     site.corbel("image", "disk", "--os-image", image, "--user-data", "-", "--format", "qcow2", "--size", 12,
                 "--out", disk, input=json.dumps(user_data))
     with site.machine(recipe) as machine:
