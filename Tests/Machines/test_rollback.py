@@ -55,7 +55,7 @@ def test_unbootable(site):
             shutil.copyfile(site.images.kernel, tree / "boot" / file)
             run("mksquashfs", tree, tree.with_suffix(".img"))
             host.set_system(site.publish(tree.with_suffix(".img")))
-            host.expect("False", "BootFailed: .*the system did not boot")
+            host.expect("False", "BootFailed: .*the OS image did not boot")
             assert host.machine.slots() == slots
         host.assert_committed("A", INSTALLER)
 
