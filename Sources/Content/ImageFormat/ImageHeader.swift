@@ -7,6 +7,9 @@ public struct ImageHeader: Sendable, Hashable {
         case system
         /// Kubernetes, as a system extension.
         case kubernetes
+
+        /// The kind as messages name it, with its article.
+        public var noun: String { self == .system ? "an OS image" : "a Kubernetes image" }
     }
 
     public var kind: Kind
@@ -27,8 +30,8 @@ public struct ImageHeader: Sendable, Hashable {
         guard kind != self.kind || architecture != self.architecture else { return }
         throw StatusError(
             .notAcceptable,
-            "\(name):\(version) is a \(self.kind.rawValue) image for \(self.architecture), "
-                + "but a \(kind.rawValue) image for \(architecture) is needed: name another image")
+            "\(name):\(version) is \(self.kind.noun) for \(self.architecture), "
+                + "but \(kind.noun) for \(architecture) is needed: name another image")
     }
 }
 

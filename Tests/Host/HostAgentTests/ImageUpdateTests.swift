@@ -32,7 +32,7 @@ struct ImageUpdateTests {
             case .otherArchitecture: (.invalid, "is an OS image for s390x", false)
             case .tooLarge: (.invalid, "a slot of this host holds only", false)
             case .fullDisk: (.noSpace, "has room for only 1000", false)
-            case .otherKind: (.invalid, "is a kubernetes image", true)
+            case .otherKind: (.invalid, "is a Kubernetes image", true)
             case .wrongDigest: (.digestMismatch, "has the digest", true)
             case .changedAfterSigning: (.invalid, "its file system has the digest", true)
             }
