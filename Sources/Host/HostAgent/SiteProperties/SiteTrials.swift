@@ -116,13 +116,18 @@ struct SiteTrials: Sendable {
         defer { lock.leave() }
         try Task.checkCancellation()
         var trial = await trial()
+        var routes: ForeignRoutes?
         for first in [.started, event] {
             var next: SiteTrial.Event? = first
             while let event = next.take() {
                 for action in trial.handle(event, now: effects.time.uptime) where next == nil {
+                    if routes == nil, action.reloadsNetwork { routes = try? await ForeignRoutes(effects: effects) }
                     next = try await perform(action)
                 }
             }
+        }
+        if let lost = try await routes?.restore(), !lost.isEmpty {
+            logger.warning("cannot restore routes of other programs", metadata: ["destinations": "\(lost.prefix(16))"])
         }
         return trial.record
     }

@@ -83,6 +83,14 @@ public struct SiteTrial: Sendable {
         case connect(SiteProperties)
         /// Restarts the agent, whose address has changed.
         case restartAgent
+
+        /// Whether it configures network interfaces anew.
+        public var reloadsNetwork: Bool {
+            switch self {
+            case .apply(let change), .undo(let change): change.reloadsNetwork
+            default: false
+            }
+        }
     }
 
     public private(set) var record: SiteRecord
