@@ -35,7 +35,7 @@ def run(test: Scenario):
         first = expect_halt(test, expect_update_of_all(test), "must keep its address")
         shown = first.run("ip", "-brief", "address", "show", "eth0")
         test.check("it has only its old address", first.address in shown and "198.51" not in shown, shown)
-        routes = first.run("ip", "route", "show", "proto", "boot")
+        routes = first.run("ip", "route", "show", "root", "10.244.0.0/16")
         test.check("it has the pod network's routes to both other nodes", routes.count(" via ") == 2, routes)
         revert(test)
         test.lab.hub.apply(*[edge_host(host, {}) for host in hosts])

@@ -28,9 +28,10 @@ struct ForeignRoutes {
                 let gateway = route["gateway"]?.stringValue, !["static", "dhcp", "ra"].contains(origin)
             else { return nil }
             let metric = route["metric"]?.intValue.map { ["metric", "\($0)"] } ?? []
+            let source = route["prefsrc"]?.stringValue.map { ["src", $0] } ?? []
             let isOnLink = route["flags"]?.stringList?.contains("onlink") == true || gateway.hasPrefix("fe80:")
             let link = isOnLink ? ["dev", route["dev"]?.stringValue ?? "", "onlink"] : []
-            return [destination, "via", gateway, "proto", origin] + metric + link
+            return [destination, "via", gateway, "proto", origin] + metric + source + link
         }
     }
 
