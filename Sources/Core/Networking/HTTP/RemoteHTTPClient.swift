@@ -16,7 +16,7 @@ public final class RemoteHTTPClient: HTTPClient {
 
     public init(
         _ identity: ClientIdentity, policy: DestinationPolicy,
-        connect: @escaping Connect = { try TLSHTTPClient($0, retriesConnections: false) }
+        connect: @escaping Connect = { try TLSHTTPClient($0, usesHTTP2: false, retriesConnections: false) }
     ) {
         self.identity = identity
         self.policy = policy

@@ -5,6 +5,7 @@ import Glibc
 import NIOCore
 import NIOFoundationEssentialsCompat
 import NIOHTTP1
+import NIOHTTPCompression
 import NIOSSL
 
 /// Sends requests over TLS, with a client certificate if one is configured. No other code in the project uses
@@ -21,12 +22,14 @@ public struct TLSHTTPClient: Effects.HTTPClient {
 
     /// - Parameter usesHTTP2: Whether to speak HTTP/2 if the server offers it. One connection then carries all
     ///   requests, so a server that is slow with one of them, as etcd's gateway is with a watch, delays the others.
+    ///   Pass `false` for a server that is not trusted: SwiftNIO traps on some malformed statuses of HTTP/2.
+    /// - Parameter decompressionLimit: If set, responses may be compressed, and inflate to this many bytes.
     /// - Parameter retriesConnections: Whether to retry a server that refuses connections until `connectTimeout` has
     ///   passed. Callers that can fail over to another server should pass `false`.
     /// - Throws: `invalid` if a certificate or a key cannot be read.
     public init(
         _ identity: ClientIdentity, connectTimeout: Duration = .seconds(5), usesHTTP2: Bool = true,
-        retriesConnections: Bool = true
+        retriesConnections: Bool = true, decompressionLimit: Int? = nil
     ) throws {
         var configuration = AsyncHTTPClient.HTTPClient.Configuration()
         configuration.tlsConfiguration = try Self.tls(identity)
@@ -38,6 +41,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         configuration.dnsOverride = Dictionary(identity.hosts.map { ($0.lowercased(), $1) }) { $1 }
         configuration.timeout.connect = TimeAmount(connectTimeout)
         configuration.httpVersion = usesHTTP2 ? .automatic : .http1Only
+        if let decompressionLimit { configuration.decompression = .enabled(limit: .size(decompressionLimit)) }
         configuration.redirectConfiguration = .disallow
         configuration.connectionPool.retryConnectionEstablishment = retriesConnections
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.connectionsPerServer
@@ -68,7 +72,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         }
     }
 
-    fileprivate static func tls(_ identity: ClientIdentity) throws -> TLSConfiguration {
+    static func tls(_ identity: ClientIdentity) throws -> TLSConfiguration {
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
