@@ -18,7 +18,8 @@ extension ResourceRegistry {
     /// The kinds that never leave the hub.
     private static let tenantKinds: [ResourceDefinition] = [
         AlertLog.definition, AlertReceiver.definition, Tenant.definition, ClusterRestore.definition,
-        FleetRollout.definition, ImageQuarantine.definition, ClusterTemplate.definition,
+        FleetRollout.definition, ImageQuarantine.definition, ClusterTemplate.definition, Timeline.definition,
+        UsageHistory.definition,
     ]
 
     private static let identityKinds: [ResourceDefinition] = [

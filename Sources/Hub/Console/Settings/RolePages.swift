@@ -15,8 +15,9 @@ enum RolePages {
     private static let explanations = [
         "view": "Reads everything except Secrets, registration tokens and roles. Has read access to sites.",
         "edit": "Also changes clusters, profiles, hosts and Secrets, approves updates, and administers sites.",
-        "admin": "Also grants roles, and creates registration tokens.",
+        "admin": "Also grants roles, creates registration tokens, and opens shells on hosts.",
         RoleGrant.tenantAdministrator: "Also manages projects, users, teams and single sign-on. Reads the audit log.",
+        "host-shell": "Opens recorded shells on hosts, where a cluster allows them. Grant it beside another role.",
     ]
 
     private static var roles: [Choice] { RoleGrant.builtInRoles.map { Choice($0, detail: explanations[$0] ?? "") } }

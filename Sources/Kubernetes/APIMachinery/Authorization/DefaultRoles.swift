@@ -17,8 +17,8 @@ public struct DefaultRoles: Sendable {
         ]
     }
 
-    /// The roles that are meant to be granted to people, each of which includes those before it.
-    public static let userRoles = ["view", "edit", "admin", "tenant-admin"]
+    /// The roles that are meant to be granted to people. Each of the first four includes those before it.
+    public static let userRoles = ["view", "edit", "admin", "tenant-admin", "host-shell"]
 
     /// What the default roles allow every authenticated user: discovery, health checks, and reviews of oneself.
     public static let commonRules = discoveryRules + selfReviewRules
@@ -43,8 +43,12 @@ public struct DefaultRoles: Sendable {
         PolicyRule(["create"], of: ["selfsubjectreviews"], in: [APIGroup.authentication]),
     ]
 
+    /// Opening a root shell on a host, and reading the recordings of such shells.
+    private static let shellRule = PolicyRule(["create", "get"], of: ["edgehosts/shell"], in: [APIGroup.corbel])
+
     private static let fixed = [
         role("cluster-admin", PolicyRule.everything),
+        role("host-shell", [shellRule]),
         role("system:discovery", discoveryRules),
         role("system:basic-user", selfReviewRules),
         role("system:public-info-viewer", [PolicyRule(["get"], paths: publicPaths)]),
@@ -73,7 +77,8 @@ public struct DefaultRoles: Sendable {
     /// Kinds that only the server and its reconcilers write.
     private static let serverWritten: Set<GroupResource> = [
         ClusterRevision.definition.groupResource, Event.definition.groupResource,
-        Event.newerDefinition.groupResource, AlertLog.definition.groupResource,
+        Event.newerDefinition.groupResource, AlertLog.definition.groupResource, Timeline.definition.groupResource,
+        UsageHistory.definition.groupResource,
     ]
 
     private static func sources(_ registry: ResourceRegistry) -> [ClusterRole] {
@@ -86,13 +91,14 @@ public struct DefaultRoles: Sendable {
         let secrets = PolicyRule(readVerbs, of: ["secrets"], in: [APIGroup.core])
         let adminKinds = kinds.filter { adminOnly.contains($0.groupResource) }
         let reviews = PolicyRule(["create"], of: ["localsubjectaccessreviews"], in: [APIGroup.authorization])
+        let log = PolicyRule(["get"], of: ["edgehosts/log"], in: [APIGroup.corbel])
         let pull = PolicyRule(["get"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
         let push = PolicyRule(["create", "delete"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
         return [
             source("view", rules(readVerbs, visible, withStatus: true) + [namespaces, access(to: .view), pull]),
             // A user who writes a cluster's manifests and its hosts' user data is already its administrator.
-            source("edit", [secrets, access(to: .admin), push] + rules(writeVerbs, writable, withStatus: false)),
-            source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews]),
+            source("edit", [secrets, access(to: .admin), push, log] + rules(writeVerbs, writable, withStatus: false)),
+            source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews, shellRule]),
             source("tenant-admin", tenantRules),
         ]
     }

@@ -36,7 +36,10 @@ struct ResourceRegistryTests {
         let site = Set(ResourceRegistry.site.definitions.map(\.groupKind))
         let hub = Set(ResourceRegistry.hub.definitions.map(\.groupKind))
         let accounts = ["APIKey", "IdentityProvider", "Session", "Team", "Tenant", "User"]
-        let own = ["AlertLog", "AlertReceiver", "ClusterRestore", "ClusterTemplate", "FleetRollout", "ImageQuarantine"]
+        let own = [
+            "AlertLog", "AlertReceiver", "ClusterRestore", "ClusterTemplate", "FleetRollout", "ImageQuarantine",
+            "Timeline", "UsageHistory",
+        ]
         #expect(
             Set(hub.subtracting(site).map(\.kind))
                 == Set(accounts + own + ["Event", "MachinePool", "Service"]))

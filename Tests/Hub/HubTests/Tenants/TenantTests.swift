@@ -101,7 +101,10 @@ struct TenantTests {
             let bob = hub.client("bob")
             _ = try await bob.list(Secret.self, namespace: "acme--berlin")
             #expect(try await refusal { try await bob.list(Secret.self, namespace: "acme--system") }?.code == 403)
-            #expect(try await bob.list(ClusterRole.self).map(\.name) == ["admin", "edit", "tenant-admin", "view"])
+            #expect(
+                try await bob.list(ClusterRole.self).map(\.name) == [
+                    "admin", "edit", "host-shell", "tenant-admin", "view",
+                ])
             #expect(try await bob.find(Tenant.self, name: "acme") != nil)
         }
     }

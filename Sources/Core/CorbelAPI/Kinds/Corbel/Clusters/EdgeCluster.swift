@@ -43,6 +43,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let healthPolicy = Field<HealthPolicy>(
             "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty,
             .immediate(because: "it touches no host"))
+        public let hostShell = Field<HostShellPolicy>(
+            "spec.hostShell", "Whether users may open a root shell on the hosts through the hub. Off by default.",
+            .omitEmpty, .immediate(because: "it only gives or removes access"))
         public let backup = Field<BackupPolicy>(
             "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty,
             .rolledOut)

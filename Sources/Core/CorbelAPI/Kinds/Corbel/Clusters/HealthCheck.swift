@@ -35,7 +35,7 @@ extension HealthStatus.Reason {
         case .resourceThreshold: .resourceUsage
         case .clockSkew, .clockUnverified: .clockSkew
         case .kubernetesDown, .restored, .stageFailed, .componentFailing, .dnsUpdateFailed, .certificateExpires,
-            .certificateExpired, .caExpires, .updateHalted, .more:
+            .certificateExpired, .caExpires, .updateHalted, .hardwareFault, .more:
             nil
         }
     }

@@ -30,6 +30,7 @@ public struct HealthStatus: NestedObject {
             public let level = Field<Level>("level", "The severity of the finding.", ifAbsent: .unknown)
             public let reason = Field<Reason?>("reason", "The kind of problem.")
             public let message = Field<String>("message", "A human-readable message with details.")
+            public let subject = Field<Subject?>("subject", "The host or the object at the site that has the problem.")
         }
 
         public static let fields = Fields()
@@ -41,6 +42,37 @@ public struct HealthStatus: NestedObject {
             self.level = level
             self.reason = reason
             self.message = message
+        }
+
+        /// Returns the finding with its subject: an object at the site, or an EdgeHost.
+        public func about(_ key: ObjectKey) -> Finding {
+            var finding = self
+            finding.subject = Subject {
+                ($0.group, $0.kind, $0.namespace, $0.name) = (key.kind.group, key.kind.kind, key.namespace, key.name)
+            }
+            return finding
+        }
+
+        /// Returns the finding with a host of the cluster as its subject.
+        public func about(host: String) -> Finding { about(EdgeHost.key(name: host)) }
+    }
+
+    /// What a finding is about.
+    public struct Subject: NestedObject {
+        public final class Fields: Sendable {
+            public let group = Field<String>("group", "Its API group.", .omitEmpty)
+            public let kind = Field<String>("kind", "Its kind, which is EdgeHost for a host.")
+            public let namespace = Field<String>("namespace", "Its namespace at the site.", .omitEmpty)
+            public let name = Field<String>("name", "Its name.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+
+        public init(json: JSONValue) { self.json = json }
+
+        public var key: ObjectKey {
+            ObjectKey(GroupKind(self.group, self.kind), namespace: self.namespace, name: self.name)
         }
     }
 
@@ -69,6 +101,8 @@ public struct HealthStatus: NestedObject {
         case stageFailed = "StageFailed"
         /// A component of a host's agent keeps failing.
         case componentFailing = "ComponentFailing"
+        /// A disk of a host is failing, or a port of a bond has no link.
+        case hardwareFault = "HardwareFault"
         /// The DNS name of the API endpoint cannot be updated.
         case dnsUpdateFailed = "DNSUpdateFailed"
         /// A host is short of CPU, memory or disk space.

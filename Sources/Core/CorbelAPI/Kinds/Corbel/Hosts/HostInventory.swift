@@ -11,6 +11,7 @@ public struct HostInventory: NestedObject {
         public let cgroupVersion = Field<Int?>("cgroupVersion", "The version of the control groups.", .range(1...2))
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
+        public let hardware = Field<HostHardware>("hardware", "The machine and its devices.", .omitEmpty)
         public let slotBytes = Field<Int64?>(
             "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
         public let imageRoomBytes = Field<Int64?>(

@@ -3,6 +3,8 @@
 public struct ImageInventory: NestedObject {
     public final class Fields: Sendable {
         public let programs = Field<[String]?>("programs", "The names of the programs in the usual directories.")
+        public let packages = Field<[String]?>(
+            "packages", "The name and the version of each package, with a space between. Absent without dpkg or rpm.")
         public let kernelModules = Field<[String]?>(
             "kernelModules", "The loadable and built-in modules, with underscores. Absent without a kernel.")
         public let hasKernelHeaders = Field<Bool?>(

@@ -36,6 +36,9 @@ public struct HostMachine: TypedResource, JSONView {
             "status.imageAtHub", "The digest of the OS image with which the host has last reached the hub by itself.")
         public let stageFailure = Field<String?>(
             "status.stageFailure", "Why a stage of this boot, or the last run of `reconcile`, has failed.")
+        public let hardwareFaults = Field<[String]>(
+            "status.hardwareFaults", "The failing disks, and the ports of bonds that have no link.", .omitEmpty,
+            .count(0...16))
         public let failingComponents = EdgeHost.fields.failingComponents
         public let datastore = Field<DatastoreStatus?>(
             "status.datastore", "The host's member of the datastore.", .extensible)
