@@ -20,14 +20,20 @@ struct ClusterHealth {
         let hosts = scope.hostMachines
         let policy = scope.edgeCluster?.healthPolicy ?? HealthPolicy()
         let snapshots: [Finding] = AwaitedSnapshot(scope)?.findings(now: now) ?? []
+        let ofHosts = hosts.flatMap { host -> [Finding] in
+            let single: [Finding?] = [
+                Self.node(host, scope), Self.system(host, scope), Self.databaseSize(host), Self.stages(host),
+                Self.components(host), Self.hardware(host), host.clockFinding,
+            ]
+            return (single.compactMap(\.self) + Self.resources(host, policy)).map { $0.about(host: host.hostName) }
+        }
+        let noHosts = Finding(level: .unknown, reason: .noHosts, message: "no host has started to join the cluster")
         let groups: [[Finding]] = [
-            Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope),
-            hosts.compactMap(Self.databaseSize),
-            hosts.flatMap { Self.resources($0, policy) },
+            hosts.isEmpty ? [noHosts] : ofHosts, Self.datastore(scope),
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
             Self.cas(hosts, now: now),
-            hosts.compactMap(Self.stages), hosts.compactMap(Self.components), Self.endpoint(scope), snapshots,
-            scope.edgeCluster?.drillFindings(now: now) ?? [], hosts.compactMap(\.clockFinding),
+            Self.endpoint(scope), snapshots,
+            scope.edgeCluster?.drillFindings(now: now) ?? [],
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
         hasSubject = [
@@ -70,53 +76,50 @@ struct ClusterHealth {
         return (rank, finding.reason?.rawValue ?? "", finding.message)
     }
 
-    private static func nodes(_ hosts: [HostMachine], _ scope: ClusterScope) -> [Finding] {
-        guard !hosts.isEmpty else {
-            return [
-                Finding(level: .unknown, reason: .noHosts, message: "no host has started to join the cluster")
-            ]
+    private static func node(_ host: HostMachine, _ scope: ClusterScope) -> Finding? {
+        guard host.hasBootstrapped else {
+            // After its reset, a host may have to wait until etcd can remove its member.
+            if host.isDeleting {
+                return Finding(
+                    level: .yellow, reason: .hostLeaving, message: "\(host.hostName) is leaving the cluster")
+            }
+            return Finding(
+                level: .yellow, reason: .hostBooting,
+                message: "\(host.hostName) has not joined the cluster yet")
         }
-        return hosts.compactMap { host in
-            guard host.hasBootstrapped else {
-                // After its reset, a host may have to wait until etcd can remove its member.
-                if host.isDeleting {
-                    return Finding(
-                        level: .yellow, reason: .hostLeaving, message: "\(host.hostName) is leaving the cluster")
-                }
-                return Finding(
-                    level: .yellow, reason: .hostBooting,
-                    message: "\(host.hostName) has not joined the cluster yet")
-            }
-            guard let node = scope.node(ofHost: host.hostName) else {
-                return Finding(
-                    level: .unknown, reason: .nodeMissing, message: "\(host.hostName) has no Node")
-            }
-            switch node.condition(.ready)?.status {
-            case .isTrue: return nil
-            case .unknown:
-                return Finding(
-                    level: .yellow, reason: .hostUnreachable, message: "\(host.hostName) is unreachable")
-            default:
-                let why = node.condition(.ready)?.message ?? "it has not reported"
-                return Finding(
-                    level: .yellow, reason: .nodeNotReady, message: "the node \(host.hostName) is not ready: \(why)"
-                )
-            }
+        guard let node = scope.node(ofHost: host.hostName) else {
+            return Finding(
+                level: .unknown, reason: .nodeMissing, message: "\(host.hostName) has no Node")
+        }
+        switch node.condition(.ready)?.status {
+        case .isTrue: return nil
+        case .unknown:
+            return Finding(
+                level: .yellow, reason: .hostUnreachable, message: "\(host.hostName) is unreachable")
+        default:
+            let why = node.condition(.ready)?.message ?? "it has not reported"
+            return Finding(
+                level: .yellow, reason: .nodeNotReady, message: "the node \(host.hostName) is not ready: \(why)"
+            )
         }
     }
 
-    /// Returns a finding for each host whose boot loader has fallen back from the committed slot.
-    private static func systems(_ hosts: [HostMachine], _ scope: ClusterScope) -> [Finding] {
-        guard let wanted = scope.revision?.hostState else { return [] }
-        return hosts.filter(\.hasJoined).compactMap { host in
-            guard let running = host.running, running.revision == wanted.revision, !wanted.hasSystem(running.osDigest)
-            else { return nil }
-            let cause = host.task?.parameters.isFallback == true ? "does not reach the hub" : "no longer boots"
-            return Finding(
-                level: .yellow, reason: .systemRolledBack,
-                message: "\(host.hostName) runs its previous OS image \(running.osVersion) again, because "
-                    + "\(wanted.osVersion) \(cause); the next update of hosts reinstalls it")
-        }
+    /// Returns a finding if the host's boot loader has fallen back from the committed slot.
+    private static func system(_ host: HostMachine, _ scope: ClusterScope) -> Finding? {
+        guard host.hasJoined, let wanted = scope.revision?.hostState else { return nil }
+        guard let running = host.running, running.revision == wanted.revision, !wanted.hasSystem(running.osDigest)
+        else { return nil }
+        let cause = host.task?.parameters.isFallback == true ? "does not reach the hub" : "no longer boots"
+        return Finding(
+            level: .yellow, reason: .systemRolledBack,
+            message: "\(host.hostName) runs its previous OS image \(running.osVersion) again, because "
+                + "\(wanted.osVersion) \(cause); the next update of hosts reinstalls it")
+    }
+
+    private static func hardware(_ host: HostMachine) -> Finding? {
+        guard !host.hardwareFaults.isEmpty else { return nil }
+        let message = "\(host.hostName): \(host.hardwareFaults.joined(separator: "; "))"
+        return Finding(level: .yellow, reason: .hardwareFault, message: message)
     }
 
     private static func stages(_ host: HostMachine) -> Finding? {
@@ -145,7 +148,8 @@ struct ClusterHealth {
         }
         return quorum.unhealthyHosts.map {
             Finding(
-                level: .yellow, reason: .datastoreMemberUnhealthy, message: "the etcd member of \($0) is unhealthy")
+                level: .yellow, reason: .datastoreMemberUnhealthy, message: "the etcd member of \($0) is unhealthy"
+            ).about(host: $0)
         }
     }
 
@@ -203,10 +207,10 @@ struct ClusterHealth {
         let lackingImages = Set(images.flatMap(\.pods))
         let others = pods.compactMap { pod -> Finding? in
             if let finding = pod.containerStatuses.lazy.compactMap({ stuckContainer($0, in: pod) }).first {
-                return finding
+                return finding.about(pod.key)
             }
             return system.first { $0.pod.key == pod.key && !lackingImages.contains(pod.key) }.map {
-                Finding(level: .yellow, reason: .systemPodNotReady, message: $0.message)
+                Finding(level: .yellow, reason: .systemPodNotReady, message: $0.message).about(pod.key)
             }
         }
         let target: ClusterRevision? = scope.activeUpdate.flatMap { scope.find($0.toRevision) }
@@ -248,11 +252,13 @@ struct ClusterHealth {
         let drifted = layer.objects.filter { $0.state != .inSync && $0.state != .unknown }.map {
             Finding(
                 level: .yellow, reason: .profileDrift,
-                message: "\($0.key) differs from the layer \(layer.name) and is being corrected")
+                message: "\($0.key) differs from the layer \(layer.name) and is being corrected"
+            ).about($0.key)
         }
         let waiting = layer.blockers.map { key, blocker in
             Finding(
-                level: .yellow, reason: .layerNotReady, message: "\(key) of the layer \(layer.name): \(blocker)")
+                level: .yellow, reason: .layerNotReady, message: "\(key) of the layer \(layer.name): \(blocker)"
+            ).about(key)
         }
         return drifted + waiting
     }

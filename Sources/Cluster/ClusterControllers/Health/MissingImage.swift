@@ -40,9 +40,10 @@ struct MissingImage {
     func finding(layers: [RevisionLayer]) -> HealthStatus.Finding {
         let first = pods.min().map { "\($0.namespace)/\($0.name)" } ?? ""
         let others = pods.count > 1 ? " and \(pods.count - 1) more" : ""
-        return HealthStatus.Finding(
+        let finding = HealthStatus.Finding(
             level: .yellow, reason: .imagePullBackOff,
             message: "the image \(name) cannot be pulled for the pod \(first)\(others): \(remedy(layers: layers))")
+        return pods.min().map(finding.about) ?? finding
     }
 
     private func remedy(layers: [RevisionLayer]) -> String {

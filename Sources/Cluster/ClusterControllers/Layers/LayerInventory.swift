@@ -1,5 +1,5 @@
 import ControlLoop
-import CorbelAPI
+public import CorbelAPI
 import Revisions
 
 /// The objects that a layer has put into the cluster, recorded in a ConfigMap beside the Cluster. An object is
@@ -101,5 +101,17 @@ struct LayerInventory: Hashable {
             if correction.count > 0 { json["corrections"] = JSONValue(correction.count) }
         }
         return json
+    }
+}
+
+extension ConfigMap {
+    /// Returns the label selector of the ConfigMap at a site that records what a layer has put into its cluster.
+    public static func inventorySelector(layer: String, cluster: String) -> String {
+        "\(WellKnown.clusterName)=\(cluster),\(LayerInventory.layerLabel)=\(layer)"
+    }
+
+    /// The objects in such a ConfigMap, sorted, and when their drift was last corrected.
+    public var layerObjects: [(key: ObjectKey, corrected: Timestamp?)] {
+        LayerInventory(self).entries.sorted { $0.key < $1.key }.map { ($0.key, $0.value.correction?.at) }
     }
 }
