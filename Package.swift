@@ -67,6 +67,8 @@ let nioFoundation = Target.Dependency.product(name: "NIOFoundationEssentialsComp
 let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-http2")
 let nioHPACK = Target.Dependency.product(name: "NIOHPACK", package: "swift-nio-http2")
 let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
+let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
+let nioCompression = Target.Dependency.product(name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
@@ -89,6 +91,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-extras.git", exact: "1.35.2"),
         .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
     ],
@@ -102,7 +105,10 @@ let package = Package(
         module("Core/HTML"),
         module(
             "Core/Networking",
-            ["APICore", "Effects", asyncHTTPClient, nioCore, nioFoundation, nioHTTP1, nioPosix, nioSSL]),
+            [
+                "APICore", "Effects", asyncHTTPClient, nioCompression, nioCore, nioFoundation, nioHTTP1, nioPosix,
+                nioSSL, nioWebSocket,
+            ]),
         module("Core/PKI", ["APICore", "Digests", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
         module("Core/YAML", ["APICore", yams]),
 
@@ -221,8 +227,8 @@ let package = Package(
         module(
             "Host/HostAgent",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "KubeClient",
-                "ResourceClient", "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "Snapshots",
+                "CorbelAPI", "APICore", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "KubeClient", "ResourceClient", "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "Snapshots",
                 "ClusterControllers", "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig",
                 "CloudConfigRunner", "ContentDistribution", "Datastores", "Distributions", "HostBackups",
                 "HostInstaller", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs", "LocalUI",
@@ -322,14 +328,16 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "WebUI", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
-                "Workers", "ClusterControllers", "Operations", "Planning", "Profiles", "Reports", "Revisions",
-                "CloudConfig", "Accounts", "Administration", "Audit", "Diagnostics", "HostRegistration",
+                "Workers", "ClusterControllers", "HubSync", "Operations", "Planning", "Profiles", "Reports",
+                "Revisions", "CloudConfig", "Accounts", "Administration", "Audit", "Diagnostics", "HostRegistration",
             ],
             resources: [
                 .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
                 .embedInCode("Assets/clusters.js"), .embedInCode("Assets/diff.css"), .embedInCode("Assets/fleet.css"),
                 .embedInCode("Assets/layers.css"), .embedInCode("Assets/profiles.css"),
                 .embedInCode("Assets/profiles.js"), .embedInCode("Assets/updates.css"),
+                .embedInCode("Assets/charts.js"), .embedInCode("Assets/streams.js"),
+                .embedInCode("Assets/workloads.css"),
             ]),
         module(
             "Hub/Diagnostics",
@@ -359,8 +367,8 @@ let package = Package(
                 "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "Alerts", "ClusterControllers",
                 "EdgeClusterController", "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers",
                 "Provisioning", "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit",
-                "Console", "Forecasts", "HostRegistration", "HubRegistry", "HubStorage", "Identity", "Notifications",
-                logging,
+                "Console", "Forecasts", "History", "HostRegistration", "HubRegistry", "HubStorage", "Identity",
+                "Notifications", "SiteGateway", logging,
             ]),
         module(
             "Hub/HubRegistry",
@@ -375,6 +383,13 @@ let package = Package(
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite",
                 "ContentStore", "OCI", "Registry", "Workers", "HubSync", "Accounts", "Administration", "Console",
                 logging,
+            ]),
+        module("Hub/History", ["CorbelAPI", "Effects", "APIServer", "ResourceClient", "HostRegistration", logging]),
+        module(
+            "Hub/SiteGateway",
+            [
+                "CorbelAPI", "Digests", "Effects", "Networking", "APIServer", "KubeClient", "ResourceClient", "HubSync",
+                "Operations", "Reports", "History", "HostRegistration", logging,
             ]),
         module("Hub/Notifications", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "Alerts", logging]),
         module(
@@ -395,12 +410,13 @@ let package = Package(
         module(
             "Programs/CLI",
             [
-                "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
-                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
-                "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "Operations", "Planning",
-                "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder",
-                "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts", "HostRegistration",
-                "Hub", "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
+                "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
+                "APIMachinery", "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI",
+                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "HubSync",
+                "Operations", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions",
+                "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts",
+                "HostRegistration", "Hub", "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig",
+                argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -593,7 +609,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "ResourceStore", "HubSync", "Revisions", "AgentRuntime", "HostAgent", "HostStorage",
-                "HubConnection", "HostRegistration", "TestKubernetes", "TestSupport", logging,
+                "HubConnection", "History", "HostRegistration", "SiteGateway", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Hub/HubTests",

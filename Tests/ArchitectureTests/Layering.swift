@@ -90,6 +90,7 @@ extension Layering {
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
             shell("Diagnostics"), shell("Forecasts"), shell("HubRegistry"), shell("HubStorage"), shell("Notifications"),
             shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
+            shell("History"), shell("SiteGateway"),
 
             pure("Simulator"),
             shell("SimulationRunner"),
@@ -101,7 +102,8 @@ extension Layering {
             "Yams": "YAML", "CYaml": "YAML",
             "DequeModule": "ResourceStore",
             "GRDB": "StoreSQLite",
-            "AsyncHTTPClient": "Networking", "NIOPosix": "Networking",
+            "AsyncHTTPClient": "Networking", "NIOPosix": "Networking", "NIOWebSocket": "Networking",
+            "NIOHTTPCompression": "Networking",
             "X509": "PKI", "Crypto": "PKI", "CryptoExtras": "PKI", "SwiftASN1": "PKI",
             "Subprocess": "EffectsLinux", "SystemPackage": "EffectsLinux",
             "Hummingbird*": "HTTPServer", "HTTPTypes": "HTTPServer", "NIOHTTP2": "HTTPServer",
