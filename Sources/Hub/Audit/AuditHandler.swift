@@ -62,12 +62,19 @@ public struct AuditHandler: RequestHandler {
             && request.user.name == EdgeHost.userName(namespace: info.namespace, name: info.name)
     }
 
+    /// Whether a connection lets its user change a site. Its line is never omitted, like that of any other change.
+    private static func runsCommands(_ request: APIRequest) -> Bool {
+        let segments = request.path.split(separator: "/")
+        return segments.first == "sites" && !["log", "journal", "diagnosis"].contains(segments.last)
+            || segments.starts(with: ["sites", "v1alpha1", "screens"])
+    }
+
     private func record(_ request: APIRequest, _ response: APIResponse, isMutating: Bool) async {
         var (code, reason, name) = (200, "", "")
         var isConnection = false
         switch response {
         case .document(let document): (code, reason, name) = (document.status, document.reason, document.objectName)
-        case .stream: isConnection = RequestInfo(request).resource.isEmpty
+        case .stream: isConnection = RequestInfo(request).resource.isEmpty && !Self.runsCommands(request)
         case .content: break
         }
         let isDenied = code == 401 || code == 403

@@ -5,9 +5,9 @@ public import CorbelAPI
 public struct HostWriteAdmission: AdmissionPlugin {
     /// The status that a host writes about its machine takes about 2 kB.
     private static let statusLimit = 64 << 10
-    /// The status of an EdgeHost takes about 1 kB. The hub keeps the EdgeHosts of the whole fleet in memory,
-    /// where a status of many small values takes up to twenty times as much.
-    private static let edgeHostStatusLimit = 8 << 10
+    /// The status of an EdgeHost takes about 2 kB, and 10 kB with many disks. The hub keeps the EdgeHosts of the whole
+    /// fleet in memory, where a status of many small values takes up to twenty times as much.
+    private static let edgeHostStatusLimit = 16 << 10
     /// These describe a whole site, and may be as large as any object.
     private static let siteKinds: Set<GroupKind> = [EdgeCluster.groupKind, ClusterUpdate.groupKind]
 

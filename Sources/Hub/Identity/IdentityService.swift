@@ -95,13 +95,16 @@ public struct IdentityService: Sendable {
         ])
     }
 
-    func endStreams() async throws {
-        try await streams.end { user in
-            do {
-                return try await credentials.isCurrent(user)
-            } catch let error as StatusError where error.reason == .unauthorized {
-                return false
-            }
+    func endStreams() async throws { try await streams.end(unless: isCurrent) }
+
+    /// Returns whether the credential that a user has presented earlier would still give the same identity.
+    public func isCurrent(_ user: UserInfo) async throws -> Bool {
+        // Certificates and ID tokens cannot be revoked.
+        guard CredentialID(extra: user.extra) != nil else { return true }
+        do {
+            return try await credentials.isCurrent(user)
+        } catch let error as StatusError where error.reason == .unauthorized {
+            return false
         }
     }
 

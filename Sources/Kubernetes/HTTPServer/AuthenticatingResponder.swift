@@ -15,7 +15,8 @@ struct AuthenticatingResponder: Sendable {
         do {
             var apiRequest = try request.apiRequest()
             do {
-                apiRequest.user = try await user(of: request)
+                // The credentials of a request for a site's web service are that service's.
+                if apiRequest.serviceTarget == nil { apiRequest.user = try await user(of: request) }
             } catch let error as StatusError where error.reason == .unauthorized {
                 return await handler.refuse(apiRequest, because: error)
             }

@@ -21,7 +21,9 @@ extension RequestHead {
 
     /// Returns whether the handler reads the body, of any length: for the registry, and for uploads to the console.
     static func isStreamed(_ target: String, _ fields: HPACKHeaders) -> Bool {
-        guard isStreamSafe(target, fields) else { return false }
+        guard isStreamSafe(target, fields), !APIRequest.isForSiteService(authority: authority(fields)) else {
+            return false
+        }
         if target.hasPrefix(APIRequest.registryPrefix) { return true }
         return fields.first(name: "content-type")?.hasPrefix("multipart/form-data") == true
             && isForConsole(target, fields)
@@ -33,6 +35,10 @@ extension RequestHead {
 
     private static func isForConsole(_ target: String, _ fields: HPACKHeaders) -> Bool {
         APIRequest.isForConsole(path: target.prefix { $0 != "?" }, accept: fields.first(name: "accept") ?? "")
+    }
+
+    private static func authority(_ fields: HPACKHeaders) -> String {
+        fields.first(name: ":authority") ?? fields.first(name: "host") ?? ""
     }
 
     private var isForRegistry: Bool { target.hasPrefix(APIRequest.registryPrefix) }
@@ -56,6 +62,12 @@ extension RequestHead {
         request.ifNoneMatch = fields.first(name: "if-none-match") ?? ""
         request.isCrossOrigin = isCrossOrigin
         request.isOpenedDirectly = fields.first(name: "sec-fetch-site") == "none"
+        request.authority = Self.authority(fields)
+        if APIRequest.isForSiteService(authority: request.authority) {
+            request.serviceTarget = target
+            request.fields = fields.map { (name: $0.name.lowercased(), value: $0.value) }
+            return request
+        }
         request.cookies = cookies
         for name in isForRegistry ? ["range", "content-range", "cache-control"] : [] {
             if let value = fields.first(name: name) { request.fields.append((name, value)) }

@@ -12,22 +12,29 @@ extension KubeClient {
     ///
     /// A user gets a connection once a host has opened its end. All later hosts get `conflict`.
     ///
+    /// - Parameter target: An EdgeCluster or, for a host's end of one of its services, its EdgeHost.
     /// - Parameter id: For a user, a random identifier that it has not used before; for a host, the one from the hub.
     public func connect(
-        _ end: ConnectionEnd, to cluster: ObjectKey, id: String
+        _ end: ConnectionEnd, to target: ObjectKey, id: String
     ) async throws -> ByteConnection {
-        let base = "/connections/v1alpha1"
+        let kind = target.kind == EdgeHost.groupKind ? "hosts" : "clusters"
+        return try await connect(end, at: "/connections/v1alpha1/\(kind)/\(target.namespace)/\(target.name)", id: id)
+    }
+
+    /// Opens one end of any connection that the hub relays, such as a shell.
+    public func connect(
+        _ end: ConnectionEnd, at path: String, parameters: [(name: String, value: String)] = [], id: String
+    ) async throws -> ByteConnection {
         let query = [("id", id)]
-        let opening = HTTPRequest(
-            end.rawValue, url("\(base)/clusters/\(cluster.namespace)/\(cluster.name)", query), headers: headers,
-            timeout: .seconds(30))
+        let address = url(path, parameters.map { ($0.name, $0.value) } + query)
+        let opening = HTTPRequest(end.rawValue, address, headers: headers, timeout: .seconds(60))
         let stream = try await httpClient.open(opening)
         guard stream.status == 200 else {
             throw Self.error(status: stream.status, body: try await LineReader(stream.body).body(limit: 64 << 10))
         }
         // The other side may be slow to read the bytes.
         let sending = HTTPRequest(
-            "POST", url("\(base)/bytes", query),
+            "POST", url("/connections/v1alpha1/bytes", query),
             headers: headers + [HTTPRequest.Header("Content-Type", "application/octet-stream")], timeout: .seconds(120))
         return ByteConnection(received: stream.body) { [httpClient] bytes in
             var request = sending

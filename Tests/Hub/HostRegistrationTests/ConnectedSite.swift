@@ -53,7 +53,7 @@ struct ConnectedSite: Sendable {
     func nextOffer() async throws -> String {
         for await message in session.messages {
             switch message {
-            case .connect(_, let id), .dryRun(let id): return id
+            case .connect(_, let id), .serve(_, let id), .dryRun(let id): return id
             default: continue
             }
         }

@@ -25,11 +25,11 @@ struct HostWriteTests {
     @Test("A host's own status is limited in size, and its site's status is not")
     func limitsStatusSize() throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
-        _ = try admission.admit(write(EdgeHost.self, 7000))
+        _ = try admission.admit(write(EdgeHost.self, 15_000))
         _ = try admission.admit(write(HostMachine.self, 60_000))
         _ = try admission.admit(write(EdgeCluster.self, 1_400_000))
         _ = try admission.admit(write(EdgeHost.self, 70_000, by: UserInfo(name: "ada", groups: [])))
-        for request in [write(EdgeHost.self, 9000), write(HostMachine.self, 70_000)] {
+        for request in [write(EdgeHost.self, 17_000), write(HostMachine.self, 70_000)] {
             let error = #expect(throws: StatusError.self) { _ = try admission.admit(request) }
             #expect(error?.reason == .requestEntityTooLarge)
         }

@@ -35,7 +35,7 @@ struct SiteConnectionTests {
 
     /// Opens one end of a connection, and returns everything that it receives, or the error that refuses it.
     private func open(
-        _ id: String, as user: UserInfo, to cluster: String = "site", _ client: Client = Client()
+        _ id: String, as user: UserInfo, to cluster: String = "site", _ client: StreamClient = StreamClient()
     ) async throws -> String {
         let method = user == ada ? "POST" : "GET"
         switch await call(method, "clusters/default/\(cluster)", id, as: user) {
@@ -58,7 +58,7 @@ struct SiteConnectionTests {
     @Test("The first host gets the connection, and each end receives what the other one sends before it ends")
     func relaysBothDirections() async throws {
         async let user = open(userID, as: ada)
-        let (id, client) = (try await site.nextOffer(), Client())
+        let (id, client) = (try await site.nextOffer(), StreamClient())
         async let relayed = open(id, as: host, client)
         try await until { await send("res", id, as: host) == 200 }
         #expect(try await open(id, as: site.secondHost).hasPrefix("409 "))
@@ -133,7 +133,7 @@ struct SiteConnectionTests {
         let connections = SiteConnections()
         func connect(_ name: String, _ number: Int) -> SiteConnections.End? {
             let user = SiteConnections.Caller(name: name, id: "\(name)-\(number)")
-            return try? connections.open(.init(id: user.id, cluster: ConnectedSite.key, user: user))
+            return try? connections.open(.init(id: user.id, target: ConnectedSite.key, user: user))
         }
         var ends = ["ada", "bob", "eve"].map { name in (0..<20).compactMap { connect(name, $0) } }
         #expect(ends.map(\.count) == [16, 16, 0])
@@ -179,7 +179,7 @@ private final class Users: Authorizer {
 }
 
 /// The client of a stream.
-private final class Client: LineWriter, Sendable {
+final class StreamClient: LineWriter, Sendable {
     private let received = Mutex<[UInt8]>([])
     private let state = Mutex<(isDisconnected: Bool, body: (@Sendable () -> Void)?)>((false, nil))
 

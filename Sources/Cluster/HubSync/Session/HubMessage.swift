@@ -8,6 +8,7 @@ public import CorbelAPI
 ///     {"type": "resync"}
 ///     {"type": "keys", "digest"}
 ///     {"type": "connect", "cluster", "id"}
+///     {"type": "serve", "id", "service"}
 ///     {"type": "dryRun", "id"}
 ///
 /// A session starts with the first two. See `docs/decisions/sessions.md`.
@@ -24,6 +25,8 @@ public enum HubMessage: Sendable, Hashable {
     case keys(digest: String)
     /// A user waits for a connection to the API server of the host's cluster.
     case connect(cluster: String, id: String)
+    /// A user waits for a connection to a service of this host.
+    case serve(HostService, id: String)
     /// The hub has objects for a dry run at the host's site, or needs the site's workloads.
     case dryRun(id: String)
 
@@ -55,6 +58,9 @@ public enum HubMessage: Sendable, Hashable {
         case "resync": self = .resync
         case "keys": self = .keys(digest: text("digest"))
         case "connect": self = .connect(cluster: text("cluster"), id: text("id"))
+        case "serve":
+            guard let service = try? HostService(json: json["service"] ?? [:]) else { return nil }
+            self = .serve(service, id: text("id"))
         case "dryRun": self = .dryRun(id: text("id"))
         default: return nil
         }
@@ -81,6 +87,7 @@ public enum HubMessage: Sendable, Hashable {
         case .resync: return ["type": "resync"]
         case .keys(let digest): return ["type": "keys", "digest": .string(digest)]
         case .connect(let cluster, let id): return ["type": "connect", "cluster": .string(cluster), "id": .string(id)]
+        case .serve(let service, let id): return ["type": "serve", "id": .string(id), "service": service.json]
         case .dryRun(let id): return ["type": "dryRun", "id": .string(id)]
         }
     }

@@ -54,5 +54,7 @@ public struct AuditEntry: Sendable, Hashable {
     }
 
     /// Which segment of a path outside the resource API is a namespace, by the path's first segment.
-    private static let namespaceSegments: [Substring: Int] = ["v2": 1, "pivot": 2, "plan": 3, "connections": 3]
+    private static let namespaceSegments: [Substring: Int] = [
+        "v2": 1, "pivot": 2, "plan": 3, "connections": 3, "sites": 3, "software": 2,
+    ]
 }

@@ -2,7 +2,7 @@ import CorbelAPI
 import Effects
 import Synchronization
 
-/// The connections that users of this hub have to the API servers of sites.
+/// The connections that users of this hub have to sites and to hosts.
 final class SiteConnections: Sendable {
     /// A user or a host, with the ID of its end. It has only the user's name, because a token and its groups may be
     /// renewed while the connection lasts.
@@ -15,8 +15,11 @@ final class SiteConnections: Sendable {
     struct Connection: Sendable {
         /// The ID of the host's end, which the hub chooses.
         let id: String
-        let cluster: ObjectKey
+        /// An EdgeCluster, or an EdgeHost.
+        let target: ObjectKey
         let user: Caller
+        /// Returns why the user no longer has access; `nil` if the user has.
+        var refusal: SiteConnectionHandler.AccessCheck = { _ in nil }
         /// Sent when a host has opened its end.
         let claim = Signal()
         let toUser = BytePipe()
@@ -37,6 +40,15 @@ final class SiteConnections: Sendable {
 
         var received: BytePipe { caller == connection.user ? connection.toUser : connection.toHost }
 
+        /// The end for a task of this hub. It stays open until the task has dropped it.
+        var bytes: ByteConnection {
+            let sent = caller == connection.user ? connection.toHost : connection.toUser
+            return ByteConnection(received: AsyncThrowingStream(unfolding: { await self.received.next() })) {
+                defer { withExtendedLifetime(self) {} }
+                return await sent.send($0)
+            }
+        }
+
         fileprivate init(of connection: Connection, _ caller: Caller, in connections: SiteConnections) {
             self.connection = connection
             self.caller = caller
@@ -54,7 +66,7 @@ final class SiteConnections: Sendable {
         /// Returns the limit that a further connection would exceed.
         func exceededLimit(of new: Connection) -> String? {
             let (siteLimit, totalLimit) = (SiteConnections.siteLimit, SiteConnections.totalLimit)
-            let ofSite = open.values.filter { $0.cluster == new.cluster }
+            let ofSite = open.values.filter { $0.target == new.target }
             let own = ofSite.count { $0.user.name == new.user.name }
             if own >= siteLimit / 2 { return "\(new.user.name) has \(own) connections to this site" }
             if ofSite.count >= siteLimit { return "users have \(siteLimit) connections to this site" }
@@ -90,10 +102,10 @@ final class SiteConnections: Sendable {
 
     /// Opens the host's end.
     ///
-    /// - Throws: `conflict` unless a user of the cluster waits for it.
-    func claim(of cluster: ObjectKey, by host: Caller) throws -> End {
+    /// - Throws: `conflict` unless a user of the target waits for it.
+    func claim(of target: ObjectKey, by host: Caller) throws -> End {
         let connection = state.withLock { state -> Connection? in
-            guard let found = state.open[host.id], found.cluster == cluster, !found.claim.isSent else { return nil }
+            guard let found = state.open[host.id], found.target == target, !found.claim.isSent else { return nil }
             state.ends[host] = found
             found.claim.send()
             return found

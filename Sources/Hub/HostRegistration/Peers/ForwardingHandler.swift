@@ -23,14 +23,12 @@ public struct ForwardingHandler: RequestHandler {
         else { return await next.handle(request) }
         // A user who does not read holds up the host's requests, and with them others on the same HTTP/2 connection.
         let pool = request.path.hasPrefix(SiteConnectionHandler.pathPrefix) ? request.user.name : ""
-        do {
-            return try await peers.call(address, pool: pool) { http, url in
+        return await .catching {
+            try await peers.call(address, pool: pool) { http, url in
                 let response = try await http.open(Self.forwarded(request, id: id, to: url))
                 if request.method == "GET", response.status == 200 { return Self.stream(response) }
                 return try await Self.document(response)
             }
-        } catch {
-            return .failure(error as? StatusError ?? StatusError(.internalError, "unexpected error: \(error)"))
         }
     }
 

@@ -4,8 +4,8 @@ import HubSync
 
 /// Serves the other hubs of the same store. It passes nothing on to a third hub.
 ///
-///     POST /peers/v1alpha1/messages   {"namespace", "name", "message"} for the control-plane hosts of a cluster;
-///                                     204 if none of them has a session here
+///     POST /peers/v1alpha1/messages   {"namespace", "name", "message"} for the control-plane hosts of a cluster,
+///                                     or for one host if the message is `serve`; 204 if none has a session here
 ///     ANY  /peers/v1alpha1/requests?path=&id=&user=&group=   the request of a host, from ``ForwardingHandler``
 public struct HubPeerHandler: RequestHandler {
     public static let pathPrefix = "/peers/v1alpha1/"
@@ -41,13 +41,14 @@ public struct HubPeerHandler: RequestHandler {
 
     private func push(_ request: APIRequest) -> APIResponse {
         let body = (try? JSONValue(parsing: request.body)) ?? .null
-        let cluster = EdgeCluster.key(
-            namespace: body["namespace"]?.stringValue ?? "", name: body["name"]?.stringValue ?? "")
         guard let message = HubMessage(json: body["message"] ?? .null), message.isOffer else {
-            return .failure(StatusError(.badRequest, "message.type: must be connect or dryRun"))
+            return .failure(StatusError(.badRequest, "message.type: must be connect, serve or dryRun"))
         }
-        sessions.send(message, toControlPlaneOf: cluster)
-        return .document(.init(status: sessions.hasControlPlane(of: cluster) ? 200 : 204, body: []))
+        let kind = if case .serve = message { EdgeHost.groupKind } else { EdgeCluster.groupKind }
+        let target = ObjectKey(
+            kind, namespace: body["namespace"]?.stringValue ?? "", name: body["name"]?.stringValue ?? "")
+        sessions.send(message, to: target)
+        return .document(.init(status: sessions.hasRecipient(for: target) ? 200 : 204, body: []))
     }
 
     private func handleForwarded(_ request: APIRequest) async -> APIResponse {
@@ -65,7 +66,7 @@ public struct HubPeerHandler: RequestHandler {
 extension HubMessage {
     fileprivate var isOffer: Bool {
         switch self {
-        case .connect, .dryRun: true
+        case .connect, .serve, .dryRun: true
         default: false
         }
     }

@@ -2,13 +2,13 @@ import CorbelAPI
 public import Effects
 import HubSync
 
-/// Offers work to all control-plane hosts of a cluster, whichever hubs they are connected to.
+/// Offers work to one host, or to all control-plane hosts of a cluster, whichever hubs they are connected to.
 public struct SiteMessenger: Sendable {
     /// The result of an offer.
     enum Outcome: Sendable {
         case claimed
         case unclaimed
-        /// No control-plane host has a session.
+        /// No such host has a session.
         case offline
     }
 
@@ -26,15 +26,17 @@ public struct SiteMessenger: Sendable {
     }
 
     /// Pushes a message, and waits until a host's request has sent `claim`.
+    ///
+    /// - Parameter target: An EdgeHost, or an EdgeCluster.
     func offer(
-        _ message: HubMessage, to cluster: ObjectKey, until claim: Signal, timeout: Duration
+        _ message: HubMessage, to target: ObjectKey, until claim: Signal, timeout: Duration
     ) async throws -> Outcome {
         let waiting: @Sendable () async throws -> Outcome = {
             await claim.wait()
             return .unclaimed
         }
         let pushing: @Sendable () async throws -> Outcome = {
-            guard await push(message, to: cluster) else { return .offline }
+            guard await push(message, to: target) else { return .offline }
             try await time.sleep(for: timeout)
             return .unclaimed
         }
@@ -44,14 +46,14 @@ public struct SiteMessenger: Sendable {
     }
 
     /// Returns whether any host gets the message. A session at this hub is not enough: it may be that of a spare.
-    private func push(_ message: HubMessage, to cluster: ObjectKey) async -> Bool {
-        sessions.send(message, toControlPlaneOf: cluster)
+    private func push(_ message: HubMessage, to target: ObjectKey) async -> Bool {
+        sessions.send(message, to: target)
         let body: JSONValue = [
-            "namespace": .string(cluster.namespace), "name": .string(cluster.name), "message": message.json,
+            "namespace": .string(target.namespace), "name": .string(target.name), "message": message.json,
         ]
         return await withTaskGroup(of: Bool.self) { group in
             for address in peers.addresses { group.addTask { (try? await post(body, to: address)) == 200 } }
-            var isDelivered = sessions.hasControlPlane(of: cluster)
+            var isDelivered = sessions.hasRecipient(for: target)
             for await hasSession in group where hasSession { isDelivered = true }
             return isDelivered
         }

@@ -66,8 +66,10 @@ public final class HostSessions: Sendable {
             }
         }
 
-        func controlPlane(of cluster: ObjectKey) -> [ObjectKey] {
-            (members[cluster] ?? []).filter { routes.controlPlane(of: cluster).contains($0.name) }
+        /// - Parameter target: An EdgeHost, or an EdgeCluster for its control-plane hosts.
+        func recipients(for target: ObjectKey) -> [ObjectKey] {
+            if sessions[target] != nil { return [target] }
+            return (members[target] ?? []).filter { routes.controlPlane(of: target).contains($0.name) }
         }
     }
 
@@ -84,14 +86,12 @@ public final class HostSessions: Sendable {
     /// The number of open sessions.
     public var count: Int { state.withLock { $0.sessions.count } }
 
-    /// Returns whether a control-plane host of an EdgeCluster has a session with this hub.
-    public func hasControlPlane(of cluster: ObjectKey) -> Bool {
-        state.withLock { !$0.controlPlane(of: cluster).isEmpty }
-    }
+    /// Returns whether an EdgeHost, or a control-plane host of an EdgeCluster, has a session with this hub.
+    public func hasRecipient(for target: ObjectKey) -> Bool { state.withLock { !$0.recipients(for: target).isEmpty } }
 
-    /// Pushes a message to those control-plane hosts of an EdgeCluster that have a session with this hub.
-    public func send(_ message: HubMessage, toControlPlaneOf cluster: ObjectKey) {
-        state.withLock { state in for host in state.controlPlane(of: cluster) { state.send(message, to: host) } }
+    /// Pushes a message to an EdgeHost, or to the control-plane hosts of an EdgeCluster, if they have a session here.
+    public func send(_ message: HubMessage, to target: ObjectKey) {
+        state.withLock { state in for host in state.recipients(for: target) { state.send(message, to: host) } }
     }
 
     // MARK: The life of a session

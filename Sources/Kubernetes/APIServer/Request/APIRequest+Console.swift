@@ -2,8 +2,13 @@ extension APIRequest {
     /// The first segments of the console's paths, and that of the local UI's.
     private static let consoleSegments: Set<Substring> = [
         "alerts", "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "rollouts", "session",
-        "settings", "setup", "system", "updates", "docs", "login", "host",
+        "settings", "setup", "system", "updates", "docs", "login", "host", "inventory",
     ]
+
+    /// Returns whether an authority is that of a site's web service: its first label is `svc-` and 24 more characters.
+    public static func isForSiteService(authority: String) -> Bool {
+        authority.utf8.starts(with: "svc-".utf8) && authority.utf8.prefix { $0 != UInt8(ascii: ".") }.count == 28
+    }
 
     /// Whether the request is for the console and not for the API.
     public var isForConsole: Bool { Self.isForConsole(path: path[...], accept: accept) }

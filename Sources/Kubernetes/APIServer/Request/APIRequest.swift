@@ -38,6 +38,11 @@ public struct APIRequest: Sendable {
     public var isCrossOrigin = false
     /// Whether a browser sent the request for no page: for a bookmark, or for a link in another program.
     public var isOpenedDirectly = false
+    /// The host and the port that the client has addressed.
+    public var authority = ""
+    /// The path and the query as they were sent, if the request is for the origin of a site's web service. Such a
+    /// request is anonymous, and has all its header fields in ``fields``.
+    public var serviceTarget: String?
     /// The `Cookie` headers of a request for the console.
     public var cookies: [String] = []
     /// The content of ``SignInCookie``; empty if the browser has not started to sign in.
@@ -213,5 +218,16 @@ public enum APIResponse: Sendable {
         var document = Document(status: error.code, body: error.json.encoded, retryAfter: error.retryAfter)
         document.reason = error.reason.rawValue
         return .document(document)
+    }
+}
+
+extension APIResponse {
+    /// Returns the response of `respond`, or its error as a `Status`.
+    public static func catching(_ respond: () async throws -> APIResponse) async -> APIResponse {
+        do {
+            return try await respond()
+        } catch {
+            return .failure(error as? StatusError ?? StatusError(.internalError, "unexpected error: \(error)"))
+        }
     }
 }

@@ -46,9 +46,11 @@ struct HTTP1Responder: Sendable {
 
     private func makeResponse(to request: Request, on channel: any Channel) async throws -> Response {
         let peer = try await peer(of: channel)
+        var fields = HPACKHeaders(request.headers.map { ($0.name.canonicalName, $0.value) })
+        fields.add(name: ":authority", value: request.head.authority ?? "")
         let head = RequestHead(
             method: request.method.rawValue, target: request.head.path ?? "/",
-            fields: HPACKHeaders(request.headers.map { ($0.name.canonicalName, $0.value) }), source: peer.source,
+            fields: fields, source: peer.source,
             certificate: peer.certificate)
         let reservation = requestBudget.reservation(for: peer.client)
         // The request stays in memory until its response has been created.
