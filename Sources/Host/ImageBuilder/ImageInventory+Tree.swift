@@ -17,6 +17,14 @@ extension ImageInventory {
         if programs.contains("kubeadm") {
             self.etcd = try await KubeadmRelease { try await run("kubeadm", $0) }.etcdVersion?.description
         }
+        if programs.contains("dpkg-query") {
+            let format = "${db:Status-Status} ${Package} ${Version}\\n"
+            let lines = try await run("dpkg-query", ["--show", "--showformat", format]).split(separator: "\n")
+            self.packages = lines.filter { $0.hasPrefix("installed ") }.map { String($0.trimmingPrefix("installed ")) }
+        } else if programs.contains("rpm") {
+            let lines = try await run("rpm", ["--query", "--all", "--queryformat", "%{NAME} %{VERSION}-%{RELEASE}\\n"])
+            self.packages = lines.split(separator: "\n").map(String.init).sorted()
+        }
         guard let kernel else { return }
         let directory = "/lib/modules/\(kernel.release)"
         self.hasKernelHeaders = try await tree.has("\(directory)/build/Makefile")
@@ -29,5 +37,10 @@ extension ImageInventory {
             }
         }
         self.kernelModules = modules.sorted()
+    }
+
+    /// Lists the images of the control plane as packages, with their tags as versions.
+    mutating func add(containerImages names: [String]) {
+        self.packages = (self.packages ?? []) + names.map { $0.replacing(/:([^:\/]+)$/) { " \($0.output.1)" } }
     }
 }

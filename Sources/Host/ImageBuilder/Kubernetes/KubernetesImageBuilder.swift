@@ -51,9 +51,11 @@ public struct KubernetesImageBuilder: Sendable {
             for archive in archives { try await add(archive, to: tree) }
             let absent = named.needed.filter { name in archives.allSatisfy { $0.images[name] == nil } }
             if !absent.isEmpty { writer.progress("hosts will have to pull \(absent.joined(separator: ", "))") }
-            let inventory = try await ImageInventory(of: tree, kernel: nil) {
+            var inventory = try await ImageInventory(of: tree, kernel: nil) {
                 try await writer.tools.run(tree.resolve("/usr/bin/\($0)"), $1)
             }
+            inventory.add(containerImages: named.needed)
+            if let version = inventory.containerd { inventory.packages?.append("containerd \(version)") }
             if inventory.containerd == nil { writer.progress("hosts will use the containerd and runc of their OS") }
             // Without the time of the build, the same programs yield the same image.
             var image = try await writer.write(tree, inventory: inventory, options: ["-all-root", "-all-time", "0"])

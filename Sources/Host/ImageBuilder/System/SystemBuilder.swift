@@ -74,9 +74,10 @@ public struct SystemBuilder: Sendable {
             if let hub { try await setup.installHub(from: hub) }
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             try await secureBoot?.signBootFiles(in: tree)
-            let inventory = try await ImageInventory(of: tree, kernel: contents.boot?.kernel) {
+            var inventory = try await ImageInventory(of: tree, kernel: contents.boot?.kernel) {
                 try await tree.run([$0] + $1)
             }
+            if let kubernetes, inventory.packages != nil { inventory.add(containerImages: kubernetes.images) }
             var image = try await writer.write(tree, inventory: inventory, secureBoot: secureBoot)
             image.ownKubernetes = kubernetes?.version
             image.containerImages.needed = kubernetes?.images ?? []
