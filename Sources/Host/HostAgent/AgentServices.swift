@@ -121,6 +121,10 @@ struct AgentServices: Sendable {
         let reader = HealthReader(
             effects: effects, hostName: configuration.name, address: configuration.address, site: access, record: record
         )
+        let resources = ResourceReporter(effects: effects, dataDirectory: configuration.dataDirectory) {
+            await link.record($0)
+        }
+        let hardware = HardwareReporter(effects: effects) { await link.record(hardwareFaults: $0) }
         return [
             Service("tasks") {
                 try await link.watch { spec in
@@ -134,8 +138,13 @@ struct AgentServices: Sendable {
                 interval: configuration.healthInterval, reader: reader, link: link, runtime: runtime,
                 localManagement: localManagement, send: send),
             CertificateReporter(checker: CertificateChecker(effects: effects, record: record), send: send),
-            ResourceReporter(effects: effects, dataDirectory: configuration.dataDirectory) { await link.record($0) },
-            InventoryReporter(registration: registration, facts: facts, effects: effects, record: record, hub: hub),
+            resources, hardware,
+            HistoryReporter(
+                facts: facts, record: record, hub: hub, link: link, time: effects.time, sample: resources.sample,
+                isLeader: { handover.leadership.term != nil }),
+            InventoryReporter(
+                registration: registration, facts: facts, effects: effects, record: record, hub: hub,
+                hardware: hardware.current),
             TrialMonitor(effects: effects, record: record, isCommitted: { await link.isCommitted }),
         ]
     }
@@ -199,7 +208,7 @@ struct AgentServices: Sendable {
     /// - Parameter shutdown: Sent when the host has another hub. systemd then starts the agent again.
     private func hubComponents(until shutdown: Signal) -> [any Component] {
         let connections = UserConnections(
-            namespace: registration.namespace, effects: effects, hub: hub, access: access, logger: logger)
+            host: registration.key, record: record, effects: effects, hub: hub, access: access, logger: logger)
         let dryRunner = DryRunner(
             hubURL: hub.url, httpClient: { await hub.httpClient() },
             site: { try await access.isReady() ? access.administrator() : nil }, time: effects.time, logger: logger)

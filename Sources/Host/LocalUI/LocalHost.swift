@@ -51,6 +51,8 @@ public enum LocalChange: Sendable, Hashable {
     case pair(HubPairing)
     /// Replaces the hold on updates; `nil` lifts it.
     case hold(UpdateHold?)
+    /// Forbids or allows the shells that users open through the hub.
+    case forbidShells(Bool)
     /// Unless it is forced, the host refuses during a task, and if its datastore would lose its quorum.
     case reboot(isForced: Bool)
     case reset(isForced: Bool)

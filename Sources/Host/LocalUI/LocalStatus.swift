@@ -27,6 +27,8 @@ public struct LocalStatus: Sendable {
     public var approvalURL: String?
     /// Whether the host's cluster has yet to learn of the last change of the hold.
     public var isHoldPending = false
+    /// Whether a person at the site has forbidden shells through the hub.
+    public var forbidsShells = false
     /// The systemd units whose logs users may read.
     public var logUnits: [String] = []
 

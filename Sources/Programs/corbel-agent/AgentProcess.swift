@@ -157,12 +157,14 @@ struct AgentProcess {
         let commands = SubprocessRunner()
         let clock = SystemClock()
         let slots = PartitionSlots(a: host.slotA, b: host.slotB, devices: devices, files: files)
-        return HostEffects(
+        var effects = HostEffects(
             files: files, commands: commands, inactiveSlot: InactiveSlotRunner(slots: slots, commands: commands),
             services: SystemdSupervisor(commands: commands), slots: slots,
             bootLoader: GrubBootLoader(directory: host.bootVariables, files: files, devices: devices),
             power: SystemdPower(commands: commands, files: files), time: clock,
             balancer: TCPBalancer(time: clock), announcer: ARPAnnouncer(), random: SystemRandom(),
             httpClient: HTTPClientCache().httpClient(for:))
+        effects.openTerminal = { try LinuxPseudoTerminal() }
+        return effects
     }
 }

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import HostStorage
 import HubConnection
 import Synchronization
 import TestSupport
@@ -20,7 +21,9 @@ struct UserConnectionsTests {
         let hub = host.hub
         _ = try await hub.register()
         let connections = UserConnections(
-            namespace: "default", effects: host.effects, hub: hub, access: host.site, logger: host.logger)
+            host: EdgeHost.key(namespace: "default", name: TestHost.name),
+            record: StateStore(directory: "/var/lib/corbel", files: host.files), effects: host.effects, hub: hub,
+            access: host.site, logger: host.logger)
         await connections.serve(cluster: "shop", id: "abc")
         return host
     }

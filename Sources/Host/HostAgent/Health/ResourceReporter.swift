@@ -13,6 +13,8 @@ struct ResourceReporter: Component {
     /// A directory on the disk for persistent data.
     let dataDirectory: String
 
+    /// The latest sample, without the averaging and the rounding of the reports.
+    let sample = Observed<ResourceUsage?>(nil)
     private let report: @Sendable (ResourceUsage) async -> Void
     private var averager = UsageAverager()
     private var last = ProcessorTime()
@@ -33,6 +35,7 @@ struct ResourceReporter: Component {
         }
         sample.memory = try? await memory()
         sample.disk = try? await disk()
+        self.sample.change { $0 = sample }
         averager.record(sample)
         await report(averager.reported)
     }

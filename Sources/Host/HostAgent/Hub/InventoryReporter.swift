@@ -17,6 +17,7 @@ struct InventoryReporter: Component {
     let effects: HostEffects
     let record: StateStore
     let hub: HubLink
+    var hardware = Observed<HostHardware?>(nil)
 
     /// The granularity in bytes of the reported room for images, so that small changes cause no write.
     private static let roomStep: Int64 = 256 << 20
@@ -26,7 +27,12 @@ struct InventoryReporter: Component {
     var reported: (patch: EdgeHost, version: String?)?
 
     /// The hub may have been restored from a backup.
-    var inputs: [Input] { [Input(hub.session) { $0.instructions?.resourceVersion }, Input(hub.session) { $0.hubCAs }] }
+    var inputs: [Input] {
+        [
+            Input(hub.session) { $0.instructions?.resourceVersion }, Input(hub.session) { $0.hubCAs },
+            Input(hardware) { $0 },
+        ]
+    }
     let interval: Duration? = .seconds(60)
 
     /// Reads everything once an hour and when the EdgeHost changes, and in between only the files that an OS upgrade
@@ -41,6 +47,7 @@ struct InventoryReporter: Component {
         }
         let cas = hub.session.value.hubCAs
         inventory?.patch.inventory.hubCAs = cas
+        if let hardware = hardware.value { inventory?.patch.inventory.hardware = hardware }
         guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
         try await report(patch)
         reported = (patch, version)

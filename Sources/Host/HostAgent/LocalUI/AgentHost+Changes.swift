@@ -17,6 +17,8 @@ extension AgentHost {
         case .setClock(let time): try await clock.set(time)
         case .pair(let pairing): try await pair(pairing)
         case .hold(let hold): try await save(hold)
+        case .forbidShells(true): try await effects.files.writeDurably(record.path(of: .shellBan), [], mode: 0o600)
+        case .forbidShells(false): try await effects.files.remove(record.path(of: .shellBan))
         case .reboot(let isForced):
             if !isForced { try await checkDowntime() }
             state.change { $0.restart = .machine }

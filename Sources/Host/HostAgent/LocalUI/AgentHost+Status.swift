@@ -47,6 +47,7 @@ extension AgentHost {
         status.pairingCode = known.pairingCode
         status.approvalURL = known.registration?.approvalURL
         status.isHoldPending = !version.isEmpty && machine?.updateHold != host.updateHold
+        status.forbidsShells = await (try? effects.files.exists(record.path(of: .shellBan))) == true
         status.logUnits = await logUnits()
         return status
     }

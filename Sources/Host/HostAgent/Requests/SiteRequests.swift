@@ -1,10 +1,11 @@
 import HubSync
 import Synchronization
 
-/// Serves the hub's requests for connections to the site and for dry runs, as they arrive through the session.
+/// Serves the hub's requests for connections and for dry runs, as they arrive through the session.
 struct SiteRequests: Sendable {
-    /// The most requests at a time: the hub's limits for the connections and the dry runs of a site.
-    private static let limit = 36
+    /// The most requests at a time: the hub's limits for the connections and the dry runs of a site, and
+    /// for the connections to a host.
+    private static let limit = 68
 
     /// `nil` if the host accepts no connections.
     let connections: UserConnections?
@@ -19,7 +20,7 @@ struct SiteRequests: Sendable {
     func receive(_ message: HubMessage) {
         // A burst of other messages must not push a request out of the queue.
         switch message {
-        case .connect, .dryRun: queue.continuation.yield(message)
+        case .connect, .serve, .dryRun: queue.continuation.yield(message)
         case .hello, .host, .changed, .resync, .keys: break
         }
     }
@@ -41,6 +42,7 @@ struct SiteRequests: Sendable {
     private func serve(_ message: HubMessage) async {
         switch message {
         case .connect(let cluster, let id): await connections?.serve(cluster: cluster, id: id)
+        case .serve(let service, let id): await connections?.serve(service, id: id)
         case .dryRun(let id): await dryRunner.perform(id: id)
         case .hello, .host, .changed, .resync, .keys: break
         }

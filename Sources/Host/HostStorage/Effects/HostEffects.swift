@@ -18,6 +18,9 @@ public struct HostEffects: Sendable {
     public var random: any RandomSource
     /// Creates a client with the given identity. The identity changes when certificates are renewed.
     public var httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
+    public var openTerminal: @Sendable () throws -> any PseudoTerminal = {
+        throw EffectError(.notFound, "this host has no terminals")
+    }
 
     public init(
         files: any FileStore, commands: any CommandRunner, inactiveSlot: any CommandRunner,

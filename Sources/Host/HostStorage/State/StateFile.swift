@@ -18,11 +18,13 @@ public enum StateFile: String, CaseIterable, Sendable {
     case snapshots, archives, restore, drill, local
     case snapshotDestination = "snapshot-destination"
     case snapshotScratch = "snapshot-scratch"
+    case history = "history.json"
     case siteProperties = "site-properties.json"
 
     case content
     case trustedKeys = "trusted-keys"
     case localUI = "local-ui"
+    case shellBan = "shell-forbidden"
     case clock = "clock.json"
     case trialBoot = "trial-boot"
     case resetRequest = "reset-requested"
@@ -45,9 +47,9 @@ public enum StateFile: String, CaseIterable, Sendable {
         case .renewalMarker, .datastoreMembers, .nextSettings, .settings: .kubernetes
         case .journal, .site, .updateHold: .cluster
         case .identity, .snapshots, .archives, .restore, .drill, .local, .snapshotDestination, .snapshotScratch,
-            .siteProperties:
+            .history, .siteProperties:
             .hub
-        case .content, .trustedKeys, .localUI, .clock, .trialBoot, .resetRequest, .resetResult: .machine
+        case .content, .trustedKeys, .localUI, .shellBan, .clock, .trialBoot, .resetRequest, .resetResult: .machine
         }
     }
 
@@ -68,3 +70,4 @@ extension HostSettings: StoredState { public static var file: StateFile { .nextS
 extension SiteAddress: StoredState { public static var file: StateFile { .site } }
 extension UpdateHold: StoredState { public static var file: StateFile { .updateHold } }
 extension SiteRecord: StoredState { public static var file: StateFile { .siteProperties } }
+extension HostHistory: StoredState { public static var file: StateFile { .history } }

@@ -409,12 +409,12 @@ public actor HubLink {
             server: configuration.hubURL, httpClient: httpClient(), registry: .hub, userAgent: "corbel-agent")
     }
 
-    /// Opens the host's end of a user's connection to the cluster.
+    /// Opens the host's end of a user's connection to an EdgeCluster, or to its own EdgeHost.
     ///
     /// - Parameter id: The ID in the hub's request.
     /// - Precondition: The host has registered.
-    public func connection(forUserOf cluster: ObjectKey, id: String) async throws -> ByteConnection {
-        try await registeredClient.connect(.host, to: cluster, id: id)
+    public func connection(forUserOf target: ObjectKey, id: String) async throws -> ByteConnection {
+        try await registeredClient.connect(.host, to: target, id: id)
     }
 
     /// Returns a client that acts as this host.
@@ -440,6 +440,11 @@ public actor HubLink {
     public func respond(with text: String, to id: String) async throws {
         let body: JSONValue = ["id": .string(id), "text": .string(text)]
         _ = try await post("response", body, through: httpClient(), timeout: .seconds(600))
+    }
+
+    /// Sends the events and the usage that the host has recorded.
+    public func upload(history: JSONValue) async throws {
+        _ = try await post("history", history, through: httpClient(), timeout: .seconds(120))
     }
 
     // MARK: The session

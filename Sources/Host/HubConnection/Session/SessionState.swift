@@ -31,7 +31,7 @@ public struct SessionState: Sendable {
             cache.record(new.resourceVersion, of: host)
         case .changed(let key, let version): cache.record(version, of: key)
         case .keys(let digest): keyAnnouncements = digest
-        case .connect, .dryRun: break
+        case .connect, .serve, .dryRun: break
         }
     }
 

@@ -7,7 +7,8 @@ import WebUI
 /// An entry of the sidebar with its routes, of which the first is the page that it leads to.
 struct LocalSection: Sendable {
     static let all = [
-        OverviewPage.section, NetworkPages.section, HubPages.section, HoldPage.section, DiagnosticPages.logs,
+        OverviewPage.section, NetworkPages.section, HubPages.section, HoldPage.section, ShellPage.section,
+        DiagnosticPages.logs,
         DiagnosticPages.audit,
     ]
 

@@ -53,6 +53,8 @@ public actor MachineLink {
     /// What the host keeps for its site; `nil` until it is known, and on a worker.
     private var content: ContentStatus?
     private var clock: ClockStatus?
+    /// `nil` until the host has looked.
+    private var hardwareFaults: [String]?
     private var lastUpdateHold: UpdateHold?
     /// Whether reports are held back during a pivot: the objects that it moves must not change meanwhile.
     private(set) var isHeld = false
@@ -191,6 +193,11 @@ public actor MachineLink {
         changeContinuation.yield()
     }
 
+    public func record(hardwareFaults: [String]) {
+        self.hardwareFaults = hardwareFaults
+        changeContinuation.yield()
+    }
+
     public func record(databaseSize: DatabaseSize?) { self.databaseSize = databaseSize }
 
     public func record(_ content: ContentStatus) {
@@ -265,6 +272,7 @@ public actor MachineLink {
             updated.content = content ?? updated.content ?? ContentStatus(revisions: [])
         }
         if let clock { updated.clock = clock }
+        if let hardwareFaults { updated.hardwareFaults = hardwareFaults }
         report?.write(into: &updated)
         guard updated != before else { return }
         do {
