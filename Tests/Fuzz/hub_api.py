@@ -28,6 +28,9 @@ EDITOR = [("impersonate-user", "ada"), ("impersonate-group", "operators")]
 OTHER_PATHS = [
     "/session", "/setup", "/registration/v1alpha1/hosts", f"/plan/v1/namespaces/{PROJECT}/check", f"{API}/edgehosts",
     "/v2/_catalog", *(f"/v2/{PROJECT}/a/{end}" for end in ["blobs/uploads/", "manifests/a", "tags/list"]),
+    f"/software/v1alpha1/{PROJECT}", "/registration/v1alpha1/history",
+    *(f"/sites/v1alpha1/{kind}/{PROJECT}/a/{end}" for kind, end in [
+        ("clusters", "api/v1/pods"), ("hosts", "journal"), ("pods", "a/a/log"), ("recordings", "a")]),
 ]
 
 

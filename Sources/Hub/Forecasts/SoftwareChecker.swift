@@ -1,5 +1,5 @@
 public import ContentStore
-import CorbelAPI
+public import CorbelAPI
 import ImageFormat
 import OCI
 import Planning
@@ -43,7 +43,7 @@ public struct SoftwareChecker: Sendable {
     }
 
     /// Returns `nil` if the project lacks the image, or if it is not a valid image file.
-    private func inventory(of image: String, in project: String) async throws -> ImageInventory? {
+    public func inventory(of image: String, in project: String) async throws -> ImageInventory? {
         guard let digest = ImageDigest.of(reference: image).flatMap({ Digest($0) }),
             let size = try await registry.size(ofImage: image, in: project)
         else { return nil }

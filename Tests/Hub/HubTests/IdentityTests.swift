@@ -68,6 +68,6 @@ private struct ShiftedClock: TimeSource {
 
     func pass(_ duration: Duration) { hours.pass(duration) }
 
-    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner` and `BlobCollector` are sleeping again.
-    func waitForSleepers() async -> Bool { await hours.waitForSleepers(3) }
+    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner`, `BlobCollector` and `ShellRecordings` sleep again.
+    func waitForSleepers() async -> Bool { await hours.waitForSleepers(4) }
 }

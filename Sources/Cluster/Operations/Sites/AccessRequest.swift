@@ -1,5 +1,6 @@
 import APIMachinery
 public import CorbelAPI
+public import Effects
 public import KubeClient
 import PKI
 import Planning
@@ -13,6 +14,12 @@ public struct IssuedKubeconfig: Sendable {
     public var user: String
     /// When the certificate expires.
     public var expires: Timestamp
+
+    public init(file: Kubeconfig, user: String, expires: Timestamp) {
+        self.file = file
+        self.user = user
+        self.expires = expires
+    }
 }
 
 /// Requests a certificate from a site through the hub. The private key never leaves the client.
@@ -60,6 +67,22 @@ public struct AccessRequest: Sendable {
             if (error as? StatusError)?.reason != .forbidden { onLeftover(request.name, error) }
         }
         return try kubeconfig(certificate.get(), key)
+    }
+
+    /// Like ``issue(with:wait:onLeftover:)``, for a client in the hub's process, which can afford to poll.
+    public func issue(
+        with client: any ResourceClient, time: any TimeSource, timeout: Duration
+    ) async throws -> IssuedKubeconfig {
+        let interval = Duration.milliseconds(250)
+        return try await issue(with: client) { key in
+            for _ in 0..<Int(timeout / interval) {
+                if let found = try Self.certificate(in: try await client.find(key), from: cluster.name) { return found }
+                try await time.sleep(for: interval)
+            }
+            throw UserFacingError(
+                "the site of \(cluster.name) has not issued a certificate within \(timeout.goNotation)",
+                hint: "see on the cluster's page whether the site is reachable, then try again")
+        }
     }
 
     private func create(

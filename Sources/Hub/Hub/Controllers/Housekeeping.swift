@@ -18,12 +18,14 @@ struct Housekeeping: Sendable {
     let blobs: @Sendable () async throws -> Void
     /// Looks for snapshots whose archives are lost.
     var archives: (@Sendable () async throws -> Void)?
+    /// Copies notifications into the timelines of their clusters.
+    var timelines: (@Sendable () async throws -> Void)?
 
     /// Runs until it is cancelled.
     func run() async throws {
         try await runTogether([
             { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
-            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs, archives,
+            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs, archives, timelines,
         ])
     }
 }

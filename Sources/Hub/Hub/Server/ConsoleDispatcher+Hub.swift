@@ -18,8 +18,12 @@ extension ConsoleDispatcher {
         services.media = HostMedia(hub.identity, port: environment.configuration.port)
         services.uploads = try await environment.directory.uploadArea(workers: environment.workers)
         services.documentation = environment.configuration.documentationDirectory.map {
-            DocumentationSite(directory: $0, files: environment.files)
+            StaticSite(.documentation, directory: $0, files: environment.files)
         }
+        services.libraries = environment.configuration.webLibraryDirectory.map {
+            StaticSite(.libraries, directory: $0, files: environment.files)
+        }
+        services.opensWebServices = environment.configuration.servicesDomain != nil
         // The API records what a form has changed. Of the browser's own requests, only the denied ones add anything.
         let console = AuditHandler(
             ConsoleHandler(api: api, services: services), log: hub.audit, time: environment.time,

@@ -5,16 +5,19 @@ import Audit
 import CorbelAPI
 import Forecasts
 import HTTPServer
+import History
 import HostRegistration
 import HubRegistry
 import HubStorage
 import HubSync
 import Identity
+import Operations
 import PKI
 import Planning
 import Registry
 import ResourceClient
 import Revisions
+import SiteGateway
 import Snapshots
 
 /// All that a hub serves except the console: the handler of each path, its limits, and what a request passes first.
@@ -25,8 +28,11 @@ struct HubAPI: Sendable {
     let fleet: FleetMetrics
     let administration: AdministrationHandler
 
+    let gateway: SiteGateway
     private let hub: HubComponents
     private let health: HealthHandler
+    private let objects: any RequestHandler
+    private let connections: SiteConnectionHandler
 
     init(_ hub: HubComponents) {
         let environment = hub.environment
@@ -39,6 +45,18 @@ struct HubAPI: Sendable {
         administration = AdministrationHandler(
             environment.configuration, directory: directory, health: health, registry: hub.registry, store: hub.store,
             keys: hub.keys, client: hub.client, authorizer: hub.access.authorizer, logger: logger)
+        objects = OpenRequestLimitHandler(
+            ActionRecorder(ConcurrencyLimitHandler(hub.server), timeline: hub.timeline), limit: Self.openRequestLimit)
+        connections = SiteConnectionHandler(hub.messenger, authorizer: hub.access.authorizer)
+        let recordings = ShellRecordings(
+            directory: directory.path + "/recordings", files: environment.files, time: environment.time, logger: logger)
+        var gateway = SiteGateway(
+            connections: connections, authorizer: hub.access.authorizer, client: hub.client,
+            api: AuditHandler(objects, log: hub.audit, time: environment.time, hostGroup: HostIdentity.group),
+            timeline: hub.timeline, recordings: recordings, time: environment.time, random: environment.random)
+        gateway.servicesDomain = environment.configuration.servicesDomain
+        gateway.isCurrent = hub.access.identities.isCurrent
+        self.gateway = gateway
     }
 
     /// Returns the handler of all paths. It holds the limits and the connections to sites, so a hub makes only one.
@@ -54,6 +72,7 @@ struct HubAPI: Sendable {
             readOnlyPaths: [
                 HubMessage.heartbeatPath, SiteConnectionHandler.bytesPath, DryRunVerdict.path,
                 HubPeerHandler.messagesPath, HubPeerHandler.requestsPath, HubPlacement.path, BlobCopyHandler.path,
+                UsageHistory.uploadPath,
             ], isRoutine: Self.isRoutine, hostGroup: HostIdentity.group)
         return HeartbeatHandler(audit, sessions: hub.sessions, monitor: hub.heartbeats)
     }
@@ -69,7 +88,9 @@ struct HubAPI: Sendable {
         var planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer, time: hub.environment.time) {
             [hub] in try await hub.description(for: $0)
         }
-        let objects = OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit)
+        let software = SoftwareSearchHandler(
+            client: hub.client, images: SoftwareChecker(client: hub.client, registry: hub.registry),
+            authorizer: authorizer)
         let inner = PathRouter([
             "/": objects, RegistryHandler.pathPrefix: registry, PlanningClient.pathPrefix: planning,
         ])
@@ -79,6 +100,7 @@ struct HubAPI: Sendable {
             "/": objects,
             RegistryHandler.pathPrefix: OpenRequestLimitHandler(registry, limit: Self.transferLimit),
             PlanningClient.pathPrefix: OpenRequestLimitHandler(planning, limit: { _ in 8 }),
+            SoftwareMatch.pathPrefix: OpenRequestLimitHandler(software, limit: { _ in 2 }),
             AccountAPI.pathPrefix: OpenRequestLimitHandler(hub.access.accounts, limit: { $0.isAnonymous ? 1000 : 20 }),
         ]
     }
@@ -93,8 +115,11 @@ struct HubAPI: Sendable {
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)
         let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)
+        let history = HistoryUploadHandler(
+            timeline: hub.timeline, authorizer: hub.access.authorizer, budget: hub.hostBudget)
         return [
             RegistrationHandler.pathPrefix: registration,
+            UsageHistory.uploadPath: OpenRequestLimitHandler(history, limit: { _ in 2 }),
             CAHandler.path: CAHandler(
                 ca: hub.keys.ca, revisionSigner: hub.keys.revisionSigner,
                 announcements: hub.keys.rotation.announcements, time: time,
@@ -108,7 +133,6 @@ struct HubAPI: Sendable {
     private func siteRoutes() -> Routes {
         let authorizer = hub.access.authorizer
         let dryRuns = SiteDryRunHandler(hub.resolver.checker.dryRuns, client: hub.client, authorizer: authorizer)
-        let connections = SiteConnectionHandler(hub.messenger, authorizer: authorizer)
         let local = PathRouter([SiteConnectionHandler.pathPrefix: connections, DryRunVerdict.path: dryRuns])
         let relay = ForwardingHandler(local, peers: hub.peers)
         return [
@@ -117,6 +141,7 @@ struct HubAPI: Sendable {
             // Separate limits, so that opening connections cannot block sending on existing ones.
             SiteConnectionHandler.pathPrefix: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
             SiteConnectionHandler.bytesPath: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
+            GatewayPath.prefix: OpenRequestLimitHandler(gateway, limit: Self.connectionLimit),
             DryRunVerdict.path: OpenRequestLimitHandler(relay, limit: { _ in 8 }),
         ]
     }

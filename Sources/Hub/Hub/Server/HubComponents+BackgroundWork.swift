@@ -2,6 +2,7 @@ import APIServer
 import Alerts
 import Daemon
 import EffectsLinux
+import History
 import HostRegistration
 import HubRegistry
 import HubStorage
@@ -72,6 +73,7 @@ extension HubComponents {
                     registry: registry, client: client, imageRetention: environment.configuration.imageRetention
                 ).run(time: time, logger: logger)
             },
-            archives: ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run)
+            archives: ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run,
+            timelines: timeline.copyNotifications)
     }
 }

@@ -4,6 +4,7 @@ import CorbelAPI
 import Effects
 import HTTPServer
 import Helm
+import History
 import HostRegistration
 import HubStorage
 import Logging
@@ -33,6 +34,7 @@ struct HubComponents: Sendable {
     /// The API, as ``HubServer/systemUser``.
     let client: any ResourceClient
     let audit: AuditLog
+    let timeline: TimelineWriter
     let heartbeats: HeartbeatMonitor
     let sessions: HostSessions
     let peers: HubPeers
@@ -64,6 +66,7 @@ struct HubComponents: Sendable {
         let plans = PlanAdmission(registry: registry, authorizer: access.authorizer, time: time)
         server = environment.apiServer(for: store, access, plugins + [plans])
         client = server.client(as: HubServer.systemUser)
+        timeline = TimelineWriter(client: client, time: time, logger: environment.logger)
         try await BootstrapObjects(client: client).create()
         try await access.bootstrap(client)
         audit = try await environment.openAudit()
@@ -88,7 +91,8 @@ struct HubComponents: Sendable {
         let configuration = environment.configuration
         return HubIdentity(
             directory: environment.directory, ca: keys.ca,
-            ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
+            ownNames: ["localhost", "127.0.0.1", "::1", configuration.host]
+                + (configuration.servicesDomain.map { ["*.\($0)"] } ?? []),
             alternativeNames: configuration.alternativeNames, nextCA: keys.nextCA)
     }
 }

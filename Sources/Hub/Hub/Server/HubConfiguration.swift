@@ -32,6 +32,10 @@ public struct HubConfiguration: Sendable {
     public var backupDirectory: String?
     /// The site that the hub serves below `/docs/`.
     public var documentationDirectory: String?
+    /// The directory with xterm.js, noVNC and Chart.js for the console. It need not exist.
+    public var webLibraryDirectory: String?
+    /// The DNS domain below which each web service of a site gets a name; `nil` if they cannot be opened.
+    public var servicesDomain: String?
     /// The bucket of the registry; `nil` for the data directory.
     public var bucket: BucketConfiguration?
     /// The OpenID Connect provider whose users are accepted, in addition to the hub's own.

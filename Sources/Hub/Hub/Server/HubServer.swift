@@ -6,11 +6,13 @@ import Daemon
 public import Effects
 public import Forecasts
 import HTTPServer
+import History
 import HubStorage
 public import Identity
 public import Logging
 import ResourceClient
 public import ResourceStore
+import SiteGateway
 import Synchronization
 
 /// The management plane in one process: API server, registration, health checks and background work.
@@ -80,8 +82,9 @@ public struct HubServer: Sendable {
         let reserve = DiskReserve(directory: environment.directory, logger: environment.logger)
         var dispatcher = try api.makeHandler()
         if runsControllers { dispatcher = try await ConsoleDispatcher(hub, api: dispatcher, fleet: api.fleet.index) }
+        let limited = AnonymousLimitHandler(next: DiskReserve.Handler(reserve: reserve, next: dispatcher))
         let handler = MetricsHandler(
-            AnonymousLimitHandler(next: DiskReserve.Handler(reserve: reserve, next: dispatcher)), metrics: api.metrics,
+            ServiceProxy(api.gateway, next: limited), metrics: api.metrics,
             time: environment.time)
         let listener = try await HubListener(hub, handler: handler, custom: api.administration.certificates)
         // Services stop in reverse order: the HTTP server before what handles requests, and the audit log last.
@@ -91,6 +94,7 @@ public struct HubServer: Sendable {
             .cancelling("watch timers", hub.server.run),
             .cancelling("disk reserve", reserve.run),
             .cancelling("administration", api.administration.run),
+            .cancelling("timelines", hub.timeline.run), .cancelling("site gateway", api.gateway.run),
         ]
         if runsControllers {
             services += [.cancelling("fleet metrics", api.fleet.run)] + (try hub.backgroundServices())

@@ -132,6 +132,8 @@ struct IsolationTests {
             Probe(method: "POST", path: "/v2/_corbel/gc?dryRun=All&project=\(project)"),
             Probe(method: "POST", path: "/v2/_corbel/gc?dryRun=All", isClusterScoped: true),
             Probe(method: "POST", path: "/plan/v1/namespaces/\(project)/objects", body: [:]),
+            Probe(path: "/software/v1alpha1/\(project)?search=kubernetes"),
+            Probe(path: "/sites/v1alpha1/recordings/\(project)/any"),
             Probe(path: "/metrics", isClusterScoped: true, findsVictim: true),
         ]
     }
