@@ -37,7 +37,9 @@ struct ClusterPageTests {
             ["name": "PodStatus", "level": "Yellow", "since": since], ["name": "Datastore", "level": "Green"],
         ]
         let current = overview(status)
-        #expect(text(of: current, from: "Pod status", to: "</tr>").hasSuffix("web crashes Degraded 5m ago Current"))
+        #expect(
+            text(of: current, from: "Pod status", to: "</tr>").hasSuffix(
+                "web crashes. Show the cause Degraded 5m ago Current"))
         #expect(text(of: current, from: "etcd health", to: "</tr>").hasSuffix("Healthy – Current"))
         #expect(text(of: current, from: "Profile drift", to: "</tr>").hasSuffix("Unknown – None yet"))
 

@@ -19,7 +19,7 @@ struct DocumentationTests {
                 try await files.writeDurably("\(directory)/\(name)", Array(name.utf8), mode: 0o600)
             }
             let console = try await TestConsole(configure: { services, _ in
-                services.documentation = DocumentationSite(directory: "\(directory)/site", files: files)
+                services.documentation = StaticSite(.documentation, directory: "\(directory)/site", files: files)
             })
             #expect(await console.get("/docs/", as: .anonymous).bytes == Array("site/index.html".utf8))
             #expect(await console.get("/docs/how-to/a.html").fields["x-content-type-options"] == "nosniff")

@@ -23,7 +23,8 @@ enum AlertPages {
         }
         let rows = ClusterAlert.all(in: logs).filter { $0.alert.isFiring }.map { log, alert -> [HTML] in
             let link = HTML.link(ConsolePath.cluster(log) + "/alerts", log.name)
-            return [HTML([link, .detail(TenantName.shortName(log.namespace))])] + cells(of: alert, now: context.now)
+            return [HTML([link, .detail(TenantName.shortName(log.namespace))])]
+                + cells(of: alert, in: log, now: context.now)
         }
         let note = "Only some of the clusters are included. `corbel alert list -A` lists all."
         let warning = logs.count < rowLimit ? HTML() : HTML.notice(note, .warning)
@@ -38,7 +39,9 @@ enum AlertPages {
     private static func clusterTab(_ context: PageContext) async throws -> any Page {
         let cluster = try await ClusterDetails(context)
         let log = try await context.find(AlertLog.self, in: cluster.object.namespace, name: cluster.object.name)
-        let alerts = ClusterAlert.all(in: log.map { [$0] } ?? []).map { cells(of: $0.alert, now: context.now) }
+        let alerts = ClusterAlert.all(in: log.map { [$0] } ?? []).map {
+            cells(of: $0.alert, in: $0.log, now: context.now)
+        }
         let history = (log?.notifications ?? []).reversed().map { cells(of: $0, now: context.now) }
         let edit = HTML.button("Edit thresholds", link: ConsolePath.cluster(cluster.object, page: "alerts", "edit"))
         return cluster.page {
@@ -70,10 +73,10 @@ enum AlertPages {
         HTML.emptyState("No alerts", "A health check that keeps failing raises one.", icon: .check)
     }
 
-    private static func cells(of alert: ClusterAlert, now: Timestamp) -> [HTML] {
+    private static func cells(of alert: ClusterAlert, in log: AlertLog, now: Timestamp) -> [HTML] {
         let state = "\(alert.stateText): \(alert.severity.rawValue.lowercased())"
         return [
-            HTML([HTML(text: alert.name), .detail(alert.message)]),
+            HTML([HTML(text: alert.name), .detail(alert.message), Causes.link(toCauseOf: alert, in: log)]),
             .badge(state, alert.isFiring ? tone(of: alert.severity) : .neutral), .ago(alert.since, now: now),
         ]
     }

@@ -45,7 +45,8 @@ struct ClusterDetails: Sendable {
 
     private var tabs: [PageLink] {
         let others = [
-            ("Machine Pools", "pools"), ("Layers", "layers"), ("Variables", "variables"), ("Events", "events"),
+            ("Workloads", "workloads"), ("History", "history"), ("Machine Pools", "pools"), ("Layers", "layers"),
+            ("Variables", "variables"), ("Events", "events"),
             ("Updates", "updates"), ("Backups", "backups"), ("Alerts", "alerts"),
         ]
         return [PageLink("Overview", ConsolePath.cluster(object))]

@@ -15,7 +15,6 @@ enum KubeconfigForm {
 
     private static let hours = [1, 8, 24]
     private static let timeout = Duration.seconds(45)
-    private static let pollInterval = Duration.milliseconds(250)
 
     /// Returns the roles at a site that the user may request.
     static func roles(for cluster: EdgeCluster, _ context: PageContext) async -> [CertificateSigningRequest.SiteRole] {
@@ -59,25 +58,10 @@ enum KubeconfigForm {
         let request = try AccessRequest(
             cluster: cluster, user: context.user.name, role: role, validity: .seconds(validity * 3600))
         return Submission([]) { _ in
-            let issued = try await request.issue(with: context.client) { key in
-                try await certificate(in: key, from: cluster.name, context)
-            }
+            let issued = try await request.issue(with: context.client, time: context.services.time, timeout: timeout)
             let text = issued.file.json.yamlText
             return .download(Array(text.utf8), name: "\(cluster.name).kubeconfig", contentType: "application/yaml")
         }
-    }
-
-    private static func certificate(
-        in key: ObjectKey, from cluster: String, _ context: PageContext
-    ) async throws -> [UInt8] {
-        for _ in 0..<Int(timeout / pollInterval) {
-            let request = try await context.client.find(key)
-            if let certificate = try AccessRequest.certificate(in: request, from: cluster) { return certificate }
-            try await context.services.time.sleep(for: pollInterval)
-        }
-        throw UserFacingError(
-            "the site of \(cluster) has not responded within \(timeout.goNotation)",
-            hint: "see on the cluster's page whether the site is reachable, then try again")
     }
 
     private static func choice(_ role: Role) -> Choice {

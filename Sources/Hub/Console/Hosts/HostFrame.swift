@@ -13,6 +13,9 @@ struct HostFrame: Sendable {
     let mayDelete: Bool
     /// Logs pass through a Secret.
     let mayFetchLogs: Bool
+    /// Whether the user may read the journal and the state of services directly.
+    let mayDiagnose: Bool
+    let mayOpenShell: Bool
 
     /// Reads the host of the route's parameters.
     init(_ context: PageContext) async throws {
@@ -24,6 +27,9 @@ struct HostFrame: Sendable {
         now = context.now
         mayDelete = await context.may("delete", EdgeHost.self, in: host.namespace, name: host.name)
         mayFetchLogs = mayChange && mayReadLogs
+        mayDiagnose = await context.may("get", EdgeHost.self, in: host.namespace, name: host.name, subresource: "log")
+        mayOpenShell = await context.may(
+            "create", EdgeHost.self, in: host.namespace, name: host.name, subresource: "shell")
     }
 
     var path: String { ConsolePath.host(host) }
@@ -31,7 +37,7 @@ struct HostFrame: Sendable {
     func path(of page: String) -> String { ConsolePath.host(host, page: page) }
 
     /// Returns one of the host's tabs.
-    func tab(isLive: Bool = true, @HTMLBuilder content: () -> HTML) -> any Page {
+    func tab(isLive: Bool = true, isInteractive: Bool = false, @HTMLBuilder content: () -> HTML) -> any Page {
         let subtitle = "Project \(TenantName.shortName(host.namespace))"
         var page = BasicPage(host.name, section: .hosts, subtitle: subtitle, tabs: tabs) {
             outageNotice
@@ -42,7 +48,7 @@ struct HostFrame: Sendable {
         }
         page.status = DisplayStatus(host)
         page.actions = actions
-        page.isLive = isLive
+        (page.isLive, page.isInteractive) = (isLive, isInteractive)
         return page
     }
 
@@ -57,11 +63,12 @@ struct HostFrame: Sendable {
     }
 
     private var tabs: [PageLink] {
-        let logs = mayFetchLogs ? [PageLink("Logs", path(of: "logs"))] : []
-        return [
-            PageLink("Overview", path), PageLink("Site properties", path(of: "site")),
-            PageLink("Events", path(of: "events")),
-        ] + logs
+        let others = [
+            ("Hardware", "hardware", true), ("History", "history", true), ("Site properties", "site", true),
+            ("Events", "events", true), ("Services and disk", "diagnosis", mayDiagnose),
+            ("Logs", "logs", mayDiagnose || mayFetchLogs), ("Shell", "shell", mayOpenShell),
+        ]
+        return [PageLink("Overview", path)] + others.filter(\.2).map { PageLink($0.0, path(of: $0.1)) }
     }
 
     @HTMLBuilder private var actions: HTML {

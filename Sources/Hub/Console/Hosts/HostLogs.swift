@@ -2,11 +2,14 @@ import CorbelAPI
 import Effects
 import HTML
 import HostRegistration
+import HubSync
+import Operations
 import Reports
 import ResourceClient
 import WebUI
 
-/// The logs of a host. They stay at the hub until their request has expired.
+/// The logs of a host: its journal as it is written, and all its logs as a file, which stays at the hub until its
+/// request has expired.
 enum HostLogs {
     private static let periods = [
         Choice("600", "10 minutes"), Choice("3600", "1 hour"), Choice("86400", "1 day"), Choice("604800", "7 days"),
@@ -23,8 +26,9 @@ enum HostLogs {
         }
         let logs = request == nil ? nil : try await context.client.logs(of: frame.host)
         return frame.tab(isLive: false) {
-            if let logs { card(logs, frame) }
+            if frame.mayDiagnose, frame.host.receivesRequests { journal(of: frame.host, context) }
             HTML.card("Fetch logs", subtitle: contents) { form(frame, context.form) }
+            if let logs { card(logs, frame) }
         }
     }
 
@@ -48,6 +52,36 @@ enum HostLogs {
             throw StatusError(.notFound, "the hub no longer has the logs of \(host.name); fetch them again")
         }
         return .download(Array(logs.utf8), name: "\(host.name).log", contentType: "text/plain; charset=utf-8")
+    }
+
+    private static func journal(of host: EdgeHost, _ context: PageContext) -> HTML {
+        let query = context.query
+        let units = [
+            "corbel-agent", "kubelet", "containerd", "systemd-networkd", "corbel-chronyd", JournalQuery.kernel,
+        ]
+        let boots = [Choice("0", "This boot"), Choice("-1", "Previous boot"), Choice("-2", "The boot before that")]
+        let times = [("since", "From (UTC)"), ("until", "To (UTC)")]
+        var parameters = ["unit", "boot", "search"].compactMap { name in query[name].map { (name: name, value: $0) } }
+        parameters += times.compactMap { name, _ in query[name].map { (name, $0 + ":00Z") } }
+        if query["until"] == nil, (query["boot"] ?? "0") == "0" { parameters.append(("follow", "true")) }
+        return .card("Journal", subtitle: "The last 500 lines that match. Known credentials are masked.") {
+            HTML.stack {
+                HTML.filterBar(query, search: "Filter lines") {
+                    HTML([
+                        .filter(query, "unit", "Unit", units.map { Choice($0) }), .filter(query, "boot", "Boot", boots),
+                    ])
+                    for (name, label) in times {
+                        HTML("label", .class("row")) {
+                            HTML.muted(label)
+                            HTML(
+                                "input", Attribute("type", "datetime-local"), Attribute("name", name),
+                                Attribute("value", query[name] ?? ""))
+                        }
+                    }
+                }
+                StreamView.log(GatewayPath.host(host.key, "journal"), parameters)
+            }
+        }
     }
 
     private static func card(_ logs: String, _ frame: HostFrame) -> HTML {

@@ -13,11 +13,17 @@ enum HostRoutes {
         .page("\(host)/site", HostSite.page),
         .page("\(host)/events", HostEvents.page),
         .page("\(host)/logs", HostLogs.page),
+        .page("\(host)/hardware", HostHardwarePage.page),
+        .page("\(host)/diagnosis", HostDiagnosisPage.page),
+        .page("\(host)/shell", HostShellPage.page),
+        .get("\(host)/shell/:recording", HostShellPage.download),
         .get("\(host)/logs/download", HostLogs.download),
     ]
 
     private static let changing: [Route] = [
         .action("\(host)/logs", HostLogs.request),
+        .action("\(host)/diagnosis", HostDiagnosisPage.start),
+        .action("\(host)/shell", HostShellPage.setPolicy),
         .action("\(host)/site/retry", HostSite.retry),
         .form("\(host)/site/edit", page: HostSite.editor, submit: HostSite.submit),
         .form("\(host)/labels", page: HostLabelsForm.page, submit: HostLabelsForm.submit),

@@ -12,6 +12,7 @@ struct BasicPage: Page {
     var status: DisplayStatus?
     var actions = HTML()
     var isLive = false
+    var isInteractive = false
 
     init(
         _ title: String, section: Section?, breadcrumbs: [PageLink] = [], subtitle: String = "", tabs: [PageLink] = [],

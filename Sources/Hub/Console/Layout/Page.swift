@@ -25,6 +25,8 @@ protocol Page: Sendable {
     var isLive: Bool { get }
     /// Whether the page is a narrow card without the sidebar, as for signing in.
     var isStandalone: Bool { get }
+    /// Whether the page has a terminal or a screen, whose libraries create styles and images.
+    var isInteractive: Bool { get }
     /// The blocks of the page, such as cards and tables. The layout puts space between them.
     @HTMLBuilder var content: HTML { get }
 }
@@ -37,4 +39,5 @@ extension Page {
     var tabs: [PageLink] { [] }
     var isLive: Bool { false }
     var isStandalone: Bool { false }
+    var isInteractive: Bool { false }
 }

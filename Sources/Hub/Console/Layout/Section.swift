@@ -4,6 +4,7 @@ import WebUI
 enum Section: String, Sendable, CaseIterable {
     case fleet = "Fleet"
     case hosts = "Hosts"
+    case inventory = "Inventory"
     case rollouts = "Rollouts"
     case alerts = "Alerts"
     case profiles = "Profiles"
@@ -22,6 +23,7 @@ enum Section: String, Sendable, CaseIterable {
         switch self {
         case .fleet: ConsolePath.root
         case .hosts: ConsolePath.hosts
+        case .inventory: "/inventory"
         case .rollouts: "/rollouts"
         case .alerts: "/alerts"
         case .profiles: ConsolePath.profiles
@@ -41,6 +43,7 @@ enum Section: String, Sendable, CaseIterable {
         switch self {
         case .fleet: .cluster
         case .hosts: .host
+        case .inventory: .search
         case .rollouts: .play
         case .alerts: .flag
         case .profiles: .layers

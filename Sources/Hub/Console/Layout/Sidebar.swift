@@ -18,7 +18,7 @@ struct Sidebar {
                 for section in sections {
                     PageFrame.entry(section.rawValue, section.path, section.icon, section == current)
                 }
-                PageFrame.entry("Documentation", DocumentationSite.path, .book, false)
+                PageFrame.entry("Documentation", StaticSite.Kind.documentation.rawValue, .book, false)
                 otherConsole
             }
             userMenu

@@ -2,6 +2,7 @@ public import APIServer
 import CorbelAPI
 import Effects
 import KubeClient
+import Operations
 import WebUI
 
 /// The console: the information and the actions of the `corbel` command, as web pages.
@@ -34,13 +35,35 @@ public struct ConsoleHandler: RequestHandler {
             return asset.response(version: request.parameter("v"))
         }
         if request.isRead, let file = await services.documentation?.response(to: request.path) { return file }
+        if request.isRead, let file = await services.libraries?.response(to: request.path) { return file }
+        if request.path.hasPrefix(ConsolePath.streams + "/") { return await relay(request) }
         guard request.wantsEvents else { return await answer(request).response }
         let stream = PageEventStream(request: request, services: services) { request in
+            // These pages wait for a site instead of using the processor, and would hold up those of all other users.
+            if request.path.split(separator: "/").dropFirst(3).first == "workloads" { return await answer(request) }
             await renderSlots.enter()
             defer { renderSlots.leave() }
             return await answer(request)
         }
         return .stream(contentType: "text/event-stream") { try await stream.run($0) }
+    }
+
+    /// Lets a page's script use the API's connections to logs, shells and screens, which take no cookie.
+    private func relay(_ request: APIRequest) async -> APIResponse {
+        await .catching {
+            try Self.admit(request)
+            var relayed = request
+            relayed.path.removeFirst(ConsolePath.streams.count)
+            let prefixes =
+                ["hosts/", "pods/", "screens/"].map { GatewayPath.prefix + $0 } + ["/connections/v1alpha1/bytes"]
+            guard !request.isRead, prefixes.contains(where: relayed.path.hasPrefix) else {
+                throw StatusError.noSuchPage
+            }
+            guard !request.user.isAnonymous else {
+                throw StatusError(.unauthorized, "your session has ended; reload the page to sign in again")
+            }
+            return await api.handle(relayed)
+        }
     }
 
     /// Runs the route of a request. An error becomes a page.

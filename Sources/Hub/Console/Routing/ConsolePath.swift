@@ -22,6 +22,8 @@ enum ConsolePath {
     static let provider = "/session/oidc"
     /// The redirect URI of the identity provider of `default`. Those of other tenants are below it.
     static let callback = IdentityProvider.callbackPath(of: .default)
+    /// Followed by a path of the API that opens or feeds a connection.
+    static let streams = "/session/streams"
     static let theme = "/session/theme"
 
     /// Returns the path with these segments, each percent-encoded.

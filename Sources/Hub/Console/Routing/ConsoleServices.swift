@@ -12,7 +12,10 @@ public struct ConsoleServices: Sendable {
     public var fleet: FleetIndex
     /// Takes uploaded bundles and packs.
     public var uploads: UploadArea?
-    public var documentation: DocumentationSite?
+    public var documentation: StaticSite?
+    public var libraries: StaticSite?
+    /// Whether the hub has a domain for the web services of sites.
+    public var opensWebServices = false
     public var time: any TimeSource
     public var random: any RandomSource
     /// Makes the user data of sites.

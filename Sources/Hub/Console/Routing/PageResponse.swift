@@ -19,6 +19,7 @@ struct PageResponse: Sendable {
             let body = PageLayout(page: page, navigation: navigation).document(notice: notice)
             var document = APIResponse.Document(status: status, contentType: "text/html; charset=utf-8", body: body)
             document.fields = fields(notice: stored == nil ? nil : "")
+            if page.isInteractive { document.fields = document.fields.map(Self.allowingLibraries) }
             return .document(document)
         case .redirect(let path, let notice):
             var document = APIResponse.Document(status: 303, contentType: "text/plain; charset=utf-8", body: [])
@@ -30,6 +31,12 @@ struct PageResponse: Sendable {
             content.fields = fields(notice: nil) + [("content-disposition", disposition)]
             return .content(content)
         }
+    }
+
+    private static func allowingLibraries(_ field: (name: String, value: String)) -> (name: String, value: String) {
+        guard field.name == "content-security-policy" else { return field }
+        let policy = field.value.replacing("style-src 'self'", with: "style-src 'self' 'unsafe-inline'")
+        return (field.name, policy.replacing("img-src 'self'", with: "img-src 'self' data:"))
     }
 
     /// - Parameter notice: The new content of the notice's cookie; `nil` leaves it alone.

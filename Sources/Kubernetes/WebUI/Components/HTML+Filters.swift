@@ -38,3 +38,12 @@ extension HTML {
             })
     }
 }
+
+extension HTML {
+    /// Creates a list for ``filterBar(_:search:_:)`` that has no option "all". The first choice is the default.
+    public static func choice(_ query: PageQuery, _ name: String, _ label: String, _ choices: [Choice]) -> HTML {
+        HTML("select", Attribute("name", name), Attribute("aria-label", label)) {
+            options(choices, selected: query[name] ?? choices.first?.value ?? "")
+        }
+    }
+}

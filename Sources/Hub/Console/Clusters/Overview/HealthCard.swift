@@ -15,7 +15,7 @@ struct HealthCard {
         return HTML.card("Health", subtitle: summary(level), actions: Self.badge(level)) {
             HTML.table(["Check", "Result", "Last change", "Data"], HealthCheck.Name.allCases.map(row))
             HTML.detail(cluster.object.restoreDrillSentence(now: cluster.now))
-            if !others.isEmpty { HTML.bullets(others.map { "\($0.level.label): \($0.message)" }) }
+            for finding in others { HTML.row { HTML([Self.badge(finding.level), paragraph(finding)]) } }
         }
     }
 
@@ -44,13 +44,13 @@ struct HealthCard {
     private func row(_ name: HealthCheck.Name) -> [HTML] {
         if name == .datastore, let alarm = findings.first(where: { $0.reason == .datastoreAlarm }) {
             // The hosts report an alarm directly to the hub, so it is newer than the site's last report.
-            let subject = HTML([HTML("strong") { name.title }, HTML.paragraph(alarm.message)])
+            let subject = HTML([HTML("strong") { name.title }, paragraph(alarm)])
             return [subject, Self.badge(alarm.level), HTML(), HTML(text: "Current")]
         }
         let check = cluster.object.healthChecks.first { $0.name == name }
         let level = check?.level ?? .unknown
-        let messages = findings.filter { $0.reason?.check == name }.map { $0.message }
-        let notes = level == .green ? [HTML.detail(summary(ofGreen: name))] : messages.map(HTML.paragraph)
+        let messages = findings.filter { $0.reason?.check == name }
+        let notes = level == .green ? [HTML.detail(summary(ofGreen: name))] : messages.map(paragraph)
         let isOutdated = !isCurrent && level != .unknown
         return [
             HTML([HTML("strong") { name.title }] + notes),
@@ -59,6 +59,8 @@ struct HealthCard {
             level == .unknown && messages.isEmpty ? .muted("None yet") : age,
         ]
     }
+
+    private func paragraph(_ finding: HealthStatus.Finding) -> HTML { Causes.paragraph(finding, in: cluster.object) }
 
     private func summary(ofGreen name: HealthCheck.Name) -> String {
         guard name == .datastore, let usage = cluster.object.memberDetails.compactMap({ $0.datastoreUsage }).max()

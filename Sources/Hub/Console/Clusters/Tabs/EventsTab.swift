@@ -11,7 +11,7 @@ enum EventsTab {
         let subjects = Set([object.name] + cluster.updates.map(\.name) + [object.currentRevision].compactMap(\.self))
         let events = try await context.events(about: subjects.sorted(), in: object.namespace)
         let note =
-            "The hub keeps events for an hour. Those of nodes and pods stay at the site: run `kubectl get events -A`."
+            "The hub keeps events for an hour. History has the last 30 days, and Workloads has the events of pods."
         let table = EventList(events: events, note: note, now: context.now).card
         let conditions = object.conditions.map { row($0, now: context.now) }
         return cluster.page {

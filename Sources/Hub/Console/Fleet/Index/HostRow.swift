@@ -25,6 +25,9 @@ struct HostRow: Sendable {
     let slot: Slot?
     let processors: Int?
     let memoryBytes: Int64?
+    let model: String?
+    /// The models, serial numbers and addresses of the machine and its devices, one on each line.
+    let hardwareTerms: String
     let created: Timestamp?
 
     init(_ host: EdgeHost) {
@@ -43,6 +46,8 @@ struct HostRow: Sendable {
         slot = os.slot
         processors = inventory.processors
         memoryBytes = inventory.memoryBytes
+        model = inventory.hardware.model
+        hardwareTerms = inventory.hardware.searchTerms.joined(separator: "\n")
         created = host.creationTimestamp
     }
 

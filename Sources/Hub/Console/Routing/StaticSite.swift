@@ -4,13 +4,21 @@ public import Effects
 import HTML
 import WebUI
 
-/// The site that `make docs` builds, which the hub serves to anybody below `/docs/`.
-public struct DocumentationSite: Sendable {
-    static let path = "/docs/"
+/// A directory of the release, whose files the hub serves to anybody.
+public struct StaticSite: Sendable {
+    /// The raw value is the path below which the files are.
+    public enum Kind: String, Sendable {
+        /// The site that `make docs` builds.
+        case documentation = "/docs/"
+        /// xterm.js, noVNC and Chart.js.
+        case libraries = "/assets/lib/"
+    }
 
-    /// The page for a hub without the site, and for a file that the site lacks.
-    static let route = Route.get("/docs") { context in
-        guard await context.services.documentation?.file("index.html") == nil else { return .redirect(path) }
+    /// The page for a hub without the documentation, and for a file that it lacks.
+    static let documentationRoute = Route.get("/docs") { context in
+        guard await context.services.documentation?.file("index.html") == nil else {
+            return .redirect(Kind.documentation.rawValue)
+        }
         let text = "A release has the documentation. In a source tree, `make docs` builds it."
         let page = BasicPage("Documentation", section: nil) {
             HTML.emptyState("This hub has no documentation", text, icon: .book)
@@ -22,24 +30,26 @@ public struct DocumentationSite: Sendable {
         "html": "text/html; charset=utf-8", "css": "text/css", "js": "text/javascript", "json": "application/json",
         "png": "image/png", "svg": "image/svg+xml",
     ]
-    /// The site's theme has inline scripts and styles. Its files are part of the release, like the program.
+    /// The documentation's theme has inline scripts and styles. Its files are part of the release, like the program.
     private static let policy =
         "default-src 'self'; script-src 'self' 'unsafe-inline'; style-src 'self' 'unsafe-inline'; "
         + "img-src 'self' data:; form-action 'none'; frame-ancestors 'none'"
 
+    private let kind: Kind
     private let directory: String
     private let files: any FileReader
 
     /// - Parameter directory: An absolute path, which need not exist.
-    public init(directory: String, files: any FileReader) {
+    public init(_ kind: Kind, directory: String, files: any FileReader) {
+        self.kind = kind
         self.directory = directory
         self.files = files
     }
 
     /// Returns `nil` if the path is not that of a file of the site.
     func response(to path: String) async -> APIResponse? {
-        guard path.hasPrefix(Self.path) else { return nil }
-        let name = path.dropFirst(Self.path.count) + (path.hasSuffix("/") ? "index.html" : "")
+        guard path.hasPrefix(kind.rawValue) else { return nil }
+        let name = path.dropFirst(kind.rawValue.count) + (path.hasSuffix("/") ? "index.html" : "")
         guard let body = await file(String(name)) else { return nil }
         let type = Self.types[String(name.split(separator: ".").last ?? "")] ?? "text/plain; charset=utf-8"
         var document = APIResponse.Document(contentType: type, body: body)

@@ -1,0 +1,74 @@
+import CorbelAPI
+import HTML
+import Operations
+import WebUI
+
+/// The timeline of a cluster and the usage of its hosts. The hub has both, so they also show while a site is offline.
+enum HistoryPages {
+    static let routes: [Route] = [
+        .page("/clusters/:project/:name/history", cluster), .page("/hosts/:project/:name/history", host),
+    ]
+
+    /// More lines in a graph cannot be told apart.
+    private static let hostLimit = 12
+    private static let periods = [
+        Choice("1", "Last 24 hours"), Choice("7", "Last 7 days"), Choice("30", "Last 30 days"),
+    ]
+
+    private static func cluster(_ context: PageContext) async throws -> any Page {
+        let details = try await ClusterDetails(context)
+        let (cluster, names) = (details.object, details.hosts.map(\.name))
+        let content = try await history(of: Array(names.prefix(hostLimit)), cluster: cluster.name, context) { _ in true
+        }
+        let note = "The graphs show the first \(hostLimit) hosts. The page of each host has its own."
+        return details.page { HTML([names.count > hostLimit ? .notice(note) : HTML(), content]) }
+    }
+
+    private static func host(_ context: PageContext) async throws -> any Page {
+        let frame = try await HostFrame(context)
+        let name = frame.host.name
+        let content = try await history(of: [name], cluster: frame.host.consumerCluster, context) { event in
+            event.host == name || event.message.split { " :,".contains($0) }.contains(name[...])
+        }
+        return frame.tab { content }
+    }
+
+    private static func history(
+        of hosts: [String], cluster: String?, _ context: PageContext, including: (TimelineEvent) -> Bool
+    ) async throws -> HTML {
+        let (project, query) = (context.parameter("project"), context.query)
+        let days = periods.first { $0.value == query["days"] }.flatMap { Int($0.value) } ?? 1
+        let usage = try await context.find(UsageHistory.self, in: project, names: hosts)
+        let timeline = try await context.find(Timeline.self, in: project, name: cluster ?? "")
+        let events = (timeline?.events ?? []).reversed().filter { event in
+            including(event) && event.time.map { context.now - $0 <= .seconds(days * 86_400) } == true
+                && [nil, event.category.rawValue].contains(query["category"])
+                && "\(event.host ?? "") \(event.message)".matches(search: query.search)
+        }
+        let categories = TimelineEvent.Category.allCases.map { Choice($0.rawValue) }
+        let empty = HTML.paragraph("Nothing of this kind has happened in this period.")
+        return HTML.stack {
+            HTML.filterBar(query, search: "Search the timeline") {
+                HTML([.choice(query, "days", "Period", periods), .filter(query, "category", "Category", categories)])
+            }
+            UsageCharts(histories: usage, days: days, now: context.now).card
+            HTML.card("Timeline") {
+                HTML.table(events, query: query, empty: empty, columns: columns(in: project))
+            }
+        }
+    }
+
+    private static func columns(in project: String) -> [TableColumn<TimelineEvent>] {
+        let tone = { (event: TimelineEvent) -> Tone in
+            event.severity == .critical ? .danger : event.severity == .warning ? .warning : .neutral
+        }
+        return [
+            TableColumn("Time") { event in HTML("span", .class("instant")) { event.time?.dateAndTime ?? "" } },
+            TableColumn("Category") { HTML.badge($0.category.rawValue, tone($0)) },
+            TableColumn("Event") { HTML.prose($0.message) },
+            TableColumn("Recorded by") {
+                $0.host.map { HTML.link(ConsolePath.host(project, $0), $0) } ?? .muted("Hub")
+            },
+        ]
+    }
+}

@@ -1,0 +1,108 @@
+import APIMachinery
+import CorbelAPI
+import Effects
+import HTML
+import Operations
+import Reports
+import Synchronization
+import WebUI
+
+/// The Kubernetes API of a cluster's site, through the hub's gateway and with the user's role there.
+final class SiteClient: Sendable {
+    /// The most objects of a kind that a page reads.
+    static let listLimit = 500
+
+    /// The most bytes that a page reads. Parsed, they take up several times as much.
+    private static let pageLimit = 32 << 20
+
+    private struct Reading {
+        /// The age in seconds of the oldest response that the hub has served in place of the site.
+        var age: Int?
+        var isTruncated = false
+        var bytesRead = 0
+    }
+
+    private let base: String
+    private let http: any HTTPClient
+    private let reading = Mutex(Reading())
+
+    init(of cluster: EdgeCluster, _ context: PageContext) {
+        base = PageContext.baseURL + GatewayPath.api(of: cluster.key)
+        http = context.http
+    }
+
+    /// Says what the responses so far are missing.
+    @HTMLBuilder var notices: HTML {
+        let reading = reading.withLock { $0 }
+        if let age = reading.age {
+            HTML.notice(
+                "The site does not respond. This is what you saw \(HumanDuration.text(.seconds(age))) ago.", .warning)
+        }
+        if reading.isTruncated {
+            HTML.notice("Only the first \(Self.listLimit) objects of each kind are shown.", .warning)
+        }
+    }
+
+    /// - Parameter namespace: Empty for all namespaces.
+    func list(
+        _ kind: WorkloadKind, in namespace: String = "", _ query: [(name: String, value: String)] = []
+    ) async throws -> [Unstructured] {
+        let body = try await read(kind.path(in: namespace), query + [("limit", "\(Self.listLimit)")])
+        guard
+            let list = try? JSONValue(parsing: body, limits: JSONLimits(bytes: 16 << 20, values: 1000 + body.count / 8))
+        else {
+            throw StatusError(.internalError, "the site's list of \(kind.plural) is not valid JSON")
+        }
+        if list["metadata", "continue"]?.stringValue?.isEmpty == false { reading.withLock { $0.isTruncated = true } }
+        return (list["items"]?.arrayValue ?? []).prefix(Self.listLimit).map { item in
+            var item = item.objectValue == nil ? [:] : item
+            (item["apiVersion"], item["kind"]) = (.string(kind.apiVersion), .string(kind.groupKind.kind))
+            return Unstructured(json: item)
+        }
+    }
+
+    /// Reads the workloads and the events of a namespace, all at once, since a round trip to a site is slow.
+    func workloads(in namespace: String) async throws -> (objects: [Unstructured], events: [Event]) {
+        let kinds = WorkloadKind.inTrees + [.event]
+        let lists = try await withThrowingTaskGroup(of: (WorkloadKind, [Unstructured]).self) { group in
+            for kind in kinds { group.addTask { (kind, try await self.list(kind, in: namespace)) } }
+            return try await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
+        return (WorkloadKind.inTrees.flatMap { lists[$0] ?? [] }, (lists[.event] ?? []).map { Event($0) })
+    }
+
+    func read(_ path: String, _ query: [(name: String, value: String)]) async throws -> [UInt8] {
+        let headers = [HTTPRequest.Header("Cache-Control", "stale-if-error")]
+        let response = try await send(
+            HTTPRequest("GET", "\(base)\(path)?\(FormEncoding.encode(query))", headers: headers))
+        if let age = response.header("age").flatMap({ Int($0) }) { reading.withLock { $0.age = max($0.age ?? 0, age) } }
+        let total = reading.withLock { reading in
+            reading.bytesRead += response.body.count
+            return reading.bytesRead
+        }
+        guard total <= Self.pageLimit else {
+            throw StatusError(.serviceUnavailable, "the site has too much for one page; use `corbel connect`")
+        }
+        return response.body
+    }
+
+    /// - Parameter body: A merge patch for `PATCH`.
+    func write(_ method: String, _ path: String, _ body: JSONValue = [:]) async throws {
+        let type = HTTPRequest.Header(
+            "Content-Type", method == "PATCH" ? "application/merge-patch+json" : "application/json")
+        _ = try await send(HTTPRequest(method, base + path, headers: [type], body: body.encoded))
+    }
+
+    private func send(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let response = try await http.send(request, limit: 16 << 20)
+        guard response.status >= 300 else { return response }
+        // Nothing else of a site's error is believed: it could ask the user to sign in again, for example.
+        let message = (try? JSONValue(parsing: response.body))?["message"]?.stringValue?.prefix(1000)
+        let reasons: [Int: StatusError.Reason] = [
+            400: .badRequest, 403: .forbidden, 404: .notFound, 409: .conflict, 422: .invalid,
+        ]
+        throw StatusError(
+            reasons[response.status] ?? .serviceUnavailable,
+            message.map(String.init) ?? "the site has responded with status \(response.status)")
+    }
+}
