@@ -18,7 +18,9 @@ public enum CorbelCommands {
                 SnapshotCommand.self, AlertCommand.self,
                 ReceiverCommand.self,
             ]),
-        CommandGroup(name: "Host", subcommands: [Host.self, InstallerCommand.self, Token.self, AgentModeCommand.self]),
+        CommandGroup(
+            name: "Host",
+            subcommands: [Host.self, Inventory.self, InstallerCommand.self, Token.self, AgentModeCommand.self]),
         CommandGroup(
             name: "Content",
             subcommands: [ProfileCommand.self, PackCommand.self, ImageCommand.self, BundleCommand.self]),

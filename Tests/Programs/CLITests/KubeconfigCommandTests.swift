@@ -214,7 +214,10 @@ struct KubeconfigCommandTests {
                 for _ in 0..<100 where run.progress.contains("no control-plane host") {
                     run = try await hub.corbel("connect", "site", "--", "sh", "-c", script)
                 }
-                #expect(run.code == 3 && run.progress.isEmpty, "only the command writes anything: \(run)")
+                #expect(run.code == 3, "\(run)")
+                #expect(
+                    run.progress.wholeMatch(of: /waiting for the site of site to issue a certificate for \S+\n/) != nil,
+                    "\(run)")
                 group.cancelAll()
             }
             let version = try JSONValue(parsing: try await LinuxFiles().read(output, limit: 1 << 20))

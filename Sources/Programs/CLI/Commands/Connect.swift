@@ -15,7 +15,8 @@ struct Connect: TerminalCommand {
         discussion: """
             Use this if your machine cannot reach the site. The command listens on 127.0.0.1 and forwards connections \
             through a tunnel that the site's hosts open to the hub. TLS runs between your client and the site's API \
-            server, so the hub cannot read it. The kubeconfig is issued as by `corbel cluster cluster kubeconfig`.
+            server, so the hub cannot read it. The kubeconfig is issued as by `corbel cluster kubeconfig`. \
+            It is kept in ~/.cache/corbel, and used again while it has at least half of --ttl left.
 
             With a command after `--`, the connection lasts as long as the command, which finds the kubeconfig in \
             $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection.
@@ -45,10 +46,10 @@ struct Connect: TerminalCommand {
             let open: @Sendable () async throws -> ByteConnection = {
                 try await connection.client.connect(.user, to: cluster.key, id: context.random.uuid())
             }
-            context.progress.status("… connecting to \(cluster.name)")
+            context.progress.status("… waiting for a host of \(cluster.name) to take the connection")
             // Fails at once if the site is offline, where the request for a certificate would wait.
             _ = try await open()
-            let issued = try await access.kubeconfig(for: cluster, connection, context)
+            let issued = try await kubeconfig(for: cluster, connection, context)
             return try await SocketRelay.accept {
                 do {
                     return try await open()
@@ -63,6 +64,19 @@ struct Connect: TerminalCommand {
                 return try await command.isEmpty ? show(local, context) : runCommand(with: local.file, context)
             }
         }
+    }
+
+    /// Returns the kubeconfig of an earlier connection, or else requests one and keeps it.
+    private func kubeconfig(
+        for cluster: EdgeCluster, _ connection: Connection, _ context: CommandContext
+    ) async throws -> IssuedKubeconfig {
+        let user = try await connection.client.userName()
+        let cache = SiteCredentialCache(for: cluster, user: user, role: access.role.siteRole, context)
+        if let kept = await cache.kubeconfig(validFor: access.ttl.duration) { return kept }
+        context.progress.event("waiting for the site of \(cluster.name) to issue a certificate for \(user)")
+        let issued = try await access.kubeconfig(for: cluster, connection, context)
+        await cache.store(issued)
+        return issued
     }
 
     /// Shows the kubeconfig, and waits for Ctrl-C.

@@ -25,7 +25,8 @@ struct Host: ParsableCommand {
               corbel host revoke host-1
             """,
         subcommands: [
-            List.self, ApproveHost.self, Logs.self, Restart.self, Reset.self, Maintain.self, SetSystem.self,
+            List.self, ApproveHost.self, Logs.self, Journal.self, Shell.self, Restart.self, Reset.self, Maintain.self,
+            SetSystem.self,
             RevokeHost.self,
         ])
 

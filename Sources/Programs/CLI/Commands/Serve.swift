@@ -77,6 +77,25 @@ struct Serve: AsyncParsableCommand, Sendable {
     var documentationDirectory: String?
 
     @Option(
+        name: .customLong("web-libraries-dir"),
+        help: ArgumentHelp(
+            "The directory with xterm.js, noVNC and Chart.js. (default: that of the release)", valueName: "directory"),
+        completion: .directory)
+    var webLibraryDirectory: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A DNS domain whose names all lead to this hub. The web services of sites then open at svc-ID.DOMAIN.",
+            valueName: "domain"),
+        transform: { text in
+            guard text.wholeMatch(of: /([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.){1,8}[a-z][-a-z0-9]{0,62}/) != nil else {
+                throw ValidationError("it must be a DNS name in lower case, such as example-sites.net")
+            }
+            return text
+        })
+    var servicesDomain: String?
+
+    @Option(
         name: .customLong("tls-san"),
         help: """
             An additional name or address that clients and hosts use for the hub. May be repeated. If omitted, the \
@@ -216,7 +235,10 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.advertisedAddress = try advertisedEndpoint()
         configuration.ownHost = ownHost
         configuration.documentationDirectory =
-            try documentationDirectory.map(context.absolute) ?? context.documentationDirectory()
+            try documentationDirectory.map(context.absolute) ?? context.builtDirectory("site")
+        configuration.webLibraryDirectory =
+            try webLibraryDirectory.map(context.absolute) ?? context.builtDirectory("web-libraries")
+        configuration.servicesDomain = servicesDomain
         configuration.storeCAKeyFile = storeCAKey.map(context.absolute)
         configuration.backupDirectory = backupDirectory.map(context.absolute)
         configuration.bucket = bucket.configuration(in: context)

@@ -16,10 +16,10 @@ extension CommandContext {
         return directory
     }
 
-    /// Returns the directory of the site that `make docs` builds. It need not exist.
-    func documentationDirectory() throws -> String {
+    /// Returns a directory of the release that a source tree has in `.build`, such as `site`. It need not exist.
+    func builtDirectory(_ name: String) throws -> String {
         let release = try releaseDirectory()
-        return release.path + (release.isSourceTree ? "/.build/site" : "/site")
+        return release.path + (release.isSourceTree ? "/.build/" : "/") + name
     }
 
     /// A release has its other files beside the directory of the programs, and the source tree beside `.build`.

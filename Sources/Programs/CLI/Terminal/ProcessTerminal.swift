@@ -23,7 +23,7 @@ struct ProcessTerminal: Terminal {
     }
 
     func write(_ text: String, to stream: TerminalStream) {
-        write(text, to: stream == .results ? STDOUT_FILENO : STDERR_FILENO)
+        write(Array(text.utf8), to: stream == .results ? STDOUT_FILENO : STDERR_FILENO)
     }
 
     func readInput(limit: Int) async throws -> [UInt8] {
@@ -52,8 +52,8 @@ struct ProcessTerminal: Terminal {
     }
 
     /// Returns what has arrived on standard input; empty at its end.
-    private static func readChunk() async throws -> [UInt8] {
-        var buffer = [UInt8](repeating: 0, count: 64 << 10)
+    static func readChunk(limit: Int = 64 << 10) async throws -> [UInt8] {
+        var buffer = [UInt8](repeating: 0, count: limit)
         while true {
             guard try await isInputReady() else { continue }
             let count = read(STDIN_FILENO, &buffer, buffer.count)
@@ -64,15 +64,15 @@ struct ProcessTerminal: Terminal {
     }
 
     /// Polls for input with a short timeout, so that Ctrl-C also ends a command that is waiting for it.
-    private static func isInputReady() async throws -> Bool {
+    static func isInputReady() async throws -> Bool {
         try Task.checkCancellation()
         await Task.yield()
         var input = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
         return poll(&input, 1, 50) != 0
     }
 
-    private func write(_ text: String, to descriptor: Int32) {
-        var remaining = Array(text.utf8)[...]
+    func write(_ bytes: [UInt8], to descriptor: Int32) {
+        var remaining = bytes[...]
         while !remaining.isEmpty {
             let written = remaining.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
             if written > 0 {
