@@ -129,6 +129,12 @@ spec:
         - name: virtual-machines-move
           object: {apiVersion: kubevirt.io/v1, kind: KubeVirt, namespace: kubevirt, name: kubevirt}
           condition: {type: Available}
+    # Gives virtual machines further interfaces, such as one in the site's own network. Describe each such network with
+    # a NetworkAttachmentDefinition in a layer of your own.
+    - name: multus
+      type: addon
+      installPriority: 30
+      pack: {name: multus, version: 4.2.2}
     # KubeVirt's Containerized Data Importer, which fills the disks of virtual machines.
     - name: cdi
       type: addon

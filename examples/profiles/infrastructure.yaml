@@ -55,6 +55,8 @@ spec:
             ipam: {mode: kubernetes}
             # The chart's certificates for Hubble would expire after a year. To enable it, set `tls.auto.method` too.
             hubble: {enabled: false}
+            # Otherwise Cilium would remove the configuration of Multus.
+            cni: {exclusive: false}
     # Portworx Enterprise 3.5.0, which is commercial and starts with a trial licence. It takes all unused disks.
     # By default, the next host goes down only when all of its nodes are online again.
     # ../push-packs makes the pack: the vendor's chart with the ConfigMap px-versions, which names the operator's images.

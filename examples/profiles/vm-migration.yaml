@@ -1,6 +1,6 @@
-# Forklift stands for Palette's VM Migration Assistant, which is proprietary and built on it. It needs KubeVirt and CDI
-# from core-add-ons, and cert-manager. The project publishes it only for the Operator Lifecycle Manager (OLM), which
-# downloads it at the site: Corbel neither plans nor bundles what OLM installs.
+# Forklift stands for Palette's VM Migration Assistant, which is proprietary and built on it. It needs KubeVirt, CDI and
+# Multus from core-add-ons, and cert-manager. The project publishes it only for the Operator Lifecycle Manager (OLM),
+# which downloads it at the site: Corbel neither plans nor bundles what OLM installs.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:

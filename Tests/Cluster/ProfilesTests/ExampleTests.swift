@@ -82,7 +82,7 @@ struct ExampleTests {
         #expect(
             revision.layers.map { "\($0.pack ?? $0.name) \($0.packVersion ?? "built in")" } == [
                 "edge-native-byoi 2.1.0", "edge-k8s 1.33.6", "cilium 1.18.4", "portworx 8.0.0", "metallb 0.15.2",
-                "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "cdi 1.64.0",
+                "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "multus 4.2.2", "cdi 1.64.0",
                 "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4", "metrics-server built in",
             ])
         #expect(revision.osImage == "corbel/system:1.0.0@\(Self.digest)")

@@ -4,6 +4,7 @@
 omitted:
   ingress-nginx: It is retired, and the client calls a LoadBalancer address directly.
   kubevirt: Lab hosts have no KVM.
+  multus: It serves only KubeVirt.
   cdi: It serves only KubeVirt.
 
 # The packs that take the place of a layer's own. The layers `os` and `k8s` keep their values, and get the packs of the
