@@ -16,7 +16,8 @@ struct MakefileTests {
         mkdir -p bin .build/tools .build/checkouts/swift-nio/Sources/CNIOLLHTTP
         printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/{corbel,corbel-agent,helm} > /dev/null
         chmod 755 bin/*
-        touch .build/tools/helm-LICENSE
+        mkdir -p .build/web-libraries/novnc/core
+        touch .build/tools/helm-LICENSE .build/web-libraries/{LICENSE,novnc/core/rfb.js}
         touch Package.resolved .build/checkouts/swift-nio/{LICENSE,NOTICE,Sources/CNIOLLHTTP/LICENSE}
         git init --quiet
         git add .
@@ -53,6 +54,7 @@ struct MakefileTests {
         for file in [
             "bin/corbel", "bin/corbel-agent", "bin/helm", "packaging/corbel.service", "examples/site.yaml",
             "docs/README.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
+            "web-libraries/novnc/core/rfb.js",
         ] {
             #expect(paths.contains(directory + file), "\(file) is missing")
         }

@@ -9,7 +9,7 @@ from pathlib import Path
 from . import programs
 from .api import API
 from .network import HUB_ADDRESS
-from .shell import CORBEL, LabError, run
+from .shell import CORBEL, PROJECT, LabError, run
 from .systems import Image
 
 START_SECONDS = 60
@@ -35,7 +35,8 @@ class Hub:
             start = log.tell()
             self._process = subprocess.Popen(
                 [CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
-                 "--tls-san", HUB_ADDRESS, "--allow-network", f"{HUB_ADDRESS}/24", *self.options],
+                 "--tls-san", HUB_ADDRESS, "--allow-network", f"{HUB_ADDRESS}/24",
+                 "--web-libraries-dir", PROJECT / ".build/web-libraries", *self.options],
                 env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS
@@ -72,7 +73,8 @@ class Hub:
     @property
     def _environment(self) -> dict[str, str]:
         path = f"{programs.helm()}:{os.environ['PATH']}"
-        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig), "PATH": path}
+        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig), "PATH": path,
+                             "XDG_CACHE_HOME": str(self.data.parent / "cache")}
 
 
 def documents(objects) -> str:

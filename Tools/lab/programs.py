@@ -114,6 +114,29 @@ def runtime() -> Path:
     return cached(CACHE / "programs/runtime", build)
 
 
+def web_libraries() -> Path:
+    """Returns a directory with the libraries that the hub serves to the console, and their `LICENSE`, from Debian 13."""
+    files = {
+        "xterm": ["nodejs/xterm/lib/xterm.js", "nodejs/xterm/css/xterm.css",
+                  "nodejs/xterm-addon-fit/lib/xterm-addon-fit.js"],
+        "chart.js": ["javascript/chart.js/chart.min.js"],
+        "novnc": ["novnc/core", "novnc/vendor"],
+    }
+    packages = ["node-xterm", "libjs-chart.js", "novnc"]
+
+    def build(directory: Path):
+        with tempfile.TemporaryDirectory(dir=directory) as root:
+            unpack_debian("trixie", packages, Path(root), dependencies=False)
+            shared = Path(root, "usr/share")
+            for library, sources in files.items():
+                (directory / library).mkdir()
+                run("cp", "--recursive", "--dereference", *[shared / source for source in sources], directory / library)
+            (directory / "LICENSE").write_text("\n".join(
+                f"--- {package}\n{(shared / 'doc' / package / 'copyright').read_text()}" for package in packages))
+
+    return cached(CACHE / "programs/web-libraries", build)
+
+
 def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool, architecture: str = ARCHITECTURE):
     """Unpacks packages of a Debian release into `root`, without running their scripts."""
     with tempfile.TemporaryDirectory(dir=root.parent) as scratch:
@@ -199,6 +222,7 @@ def main():
     programs.add_parser("coredns", help="coredns").set_defaults(get=lambda _: coredns())
     programs.add_parser("helm", help="helm").set_defaults(get=lambda _: helm())
     programs.add_parser("etcd", help="etcd, etcdctl, etcdutl").set_defaults(get=lambda _: etcd())
+    programs.add_parser("web-libraries", help="xterm.js, Chart.js, noVNC").set_defaults(get=lambda _: web_libraries())
     options = parser.parse_args()
     try:
         print(options.get(options))
