@@ -15,6 +15,8 @@ NAMES = {
     r"^(/registration/(tokens|user-data|by-id))/[^/]+$": r"\1",
     r"/(pool|user|team|project|api-key|tenant)s/[^/]+/": r"/\1/",
     r"/(replace|pair)/[^/]+$": r"/\1",
+    r"/workloads/(layer|namespace)s/[^/]+": r"/\1",
+    r"/alerts/[^/]+/cause$": "/cause",
 }
 NOT_PAGES = re.compile(r"/export$|/download$|/installers/|/session/oidc|^/docs/")
 LINKS = """

@@ -56,7 +56,7 @@ window.test = {
     const elements = new Set(document.querySelectorAll("input:not([type=checkbox], [type=radio]), select"))
     while (walker.nextNode()) if (walker.currentNode.data.trim()) elements.add(walker.currentNode.parentElement)
     for (const element of elements) {
-      if (!element.checkVisibility() || element.closest(":disabled, .visually-hidden, title")) continue
+      if (!element.checkVisibility() || element.closest(":disabled, .visually-hidden, title, .xterm")) continue
       const ratio = this.contrast(element)
       const place = [element.parentElement, element].map(part => [part.localName, ...part.classList].join("."))
       if (ratio < 4.5) found.push(`${place.join(" > ")} has a contrast of ${ratio.toFixed(2)}`)
