@@ -17,9 +17,10 @@ from selenium.webdriver.support.select import Select
 TIMEOUT = 30
 WIDE, NARROW = 1360, 390
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
-# Chromium also logs a refused form, a hub that a test has stopped, and how noVNC tests for H.264.
-EXPECTED_LOG = re.compile(
-    r"Failed to load resource: (the server responded with a status of 4|net::ERR_)|A VideoFrame was garbage collected")
+# Chromium also logs a refused form, a hub that a test has stopped, the journal of a host that has no agent, and how
+# noVNC tests for H.264.
+EXPECTED_LOG = re.compile(r"Failed to load resource: (the server responded with a status of 4|net::ERR_)"
+                          r"|/journal\?.* status of 503|A VideoFrame was garbage collected")
 
 
 class Console:
