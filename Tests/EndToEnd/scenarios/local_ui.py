@@ -29,7 +29,8 @@ def run(test: Scenario):
     host = test.lab.add_host(user_data={"corbel": {"name": "host-1"}, "users": users()})
     with browser(test) as page:
         page.url = f"https://{host.address}:{PORT}"
-        for step in [access, settings, pairing, diagnostics, hold, reboot, *([] if QUICK else [update]), reset]:
+        for step in [access, settings, pairing, diagnostics, hold, shells, reboot, *([] if QUICK else [update]),
+                     reset]:
             step(test, page, host)
             test.check(step.__doc__, True)
 
@@ -186,6 +187,14 @@ def hold(test: Scenario, page, host: Host):
     submit(page, {"Reason": " "}, "Hold updates", "A value is required")
     submit(page, {"Reason": "Stocktaking", "For": "1 day"}, "Hold updates", "Updates are held", "hold")
     test.expect("the hub shows it", lambda: ("Stocktaking" in test.lab.hub.corbel("get", "eh", "-o", "wide"), ""))
+
+
+def shells(test: Scenario, page, host: Host):
+    """the site can forbid shells, and allow them again"""
+    page.click("Remote shells")
+    for button, result, banned in [("Forbid shells", "are forbidden", True), ("Allow shells", "allows shells", False)]:
+        submit(page, {}, button, result, "shells")
+        assert ("shell-forbidden" in host.run("ls", "/var/lib/corbel")) == banned
 
 
 def reboot(test: Scenario, page, host: Host):
