@@ -14,6 +14,7 @@ extension Host {
                 The shell goes through the hub, so it also works while Kubernetes is down. The hub records it, and \
                 ends it after `spec.hostShell.timeLimitMinutes` of the cluster. You need the role admin or \
                 host-shell, and the cluster needs `spec.hostShell.enabled: true`.
+
                 The shell is for people, not for scripts: its output is that of a terminal, and its exit code is not \
                 passed on.
                   corbel host shell host-1
