@@ -129,7 +129,8 @@ let package = Package(
         module("Kubernetes/KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Kubernetes/ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
         module("Kubernetes/ResourceStore", ["APICore", dequeModule]),
-        module("Kubernetes/StoreEtcd", ["APICore", "Effects", "ResourceStore", logging]),
+        module("Kubernetes/Etcd", ["APICore", "Effects", "ResourceStore"]),
+        module("Kubernetes/StoreEtcd", ["APICore", "Effects", "Etcd", "ResourceStore", logging]),
         module("Kubernetes/StoreSQLite", ["APICore", "Effects", "EffectsLinux", "ResourceStore", grdb]),
         module(
             "Kubernetes/WebUI", ["CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer"],
@@ -222,7 +223,7 @@ let package = Package(
                 "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
                 logging,
             ]),
-        module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
+        module("Host/Datastores", ["CorbelAPI", "Effects", "Etcd", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
         module(
             "Host/HostAgent",
@@ -363,7 +364,8 @@ let package = Package(
             [
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore", "Helm", "OCI",
+                "Etcd", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore",
+                "Helm", "OCI",
                 "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "Alerts", "ClusterControllers",
                 "EdgeClusterController", "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers",
                 "Provisioning", "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit",
@@ -485,7 +487,8 @@ let package = Package(
         tests(
             "Kubernetes/StoreEtcdTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "ResourceStore", "StoreEtcd", "StoreConformance",
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "Etcd", "ResourceStore", "StoreEtcd",
+                "StoreConformance",
                 "TestSupport", logging,
             ]),
         tests(

@@ -68,7 +68,7 @@ extension Layering {
 
             pure("APIMachinery"), pure("ControlLoop"),
             shell("APIServer"), shell("ControllerRuntime"), shell("HTTPServer", and: ["Glibc"]), shell("KubeClient"),
-            shell("ResourceClient"), shell("ResourceStore"), shell("StoreEtcd"), shell("WebUI"),
+            shell("Etcd"), shell("ResourceClient"), shell("ResourceStore"), shell("StoreEtcd"), shell("WebUI"),
             shell("StoreSQLite", and: ["Foundation"]),
 
             pure("OCI"),

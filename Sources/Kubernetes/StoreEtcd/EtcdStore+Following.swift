@@ -1,5 +1,6 @@
 import APICore
 import Effects
+import Etcd
 public import Logging
 public import ResourceStore
 
@@ -172,4 +173,13 @@ extension EtcdStore {
         }
         return StoreHistory(events: events, through: reached)
     }
+}
+
+extension StatusError {
+    /// The error for an etcd that assigns revisions a second time. Nothing that is known by its revision is
+    /// valid any more.
+    static let repeatedRevisions = StatusError(
+        .conflict,
+        "etcd was restored from a snapshot, and its revisions have gone back: this server stops, and rejoins when "
+            + "it is started again")
 }

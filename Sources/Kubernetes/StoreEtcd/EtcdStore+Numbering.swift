@@ -1,3 +1,4 @@
+import Etcd
 import ResourceStore
 
 /// The mapping of the store's keys and revisions to etcd, where keys have a prefix and revisions are lower by

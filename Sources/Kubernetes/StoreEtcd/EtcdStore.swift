@@ -1,5 +1,6 @@
 import APICore
 public import Effects
+public import Etcd
 public import ResourceStore
 import Synchronization
 
@@ -64,7 +65,8 @@ public final class EtcdStore: ResourceStore {
     private static let pageSize = 500
 
     let configuration: Configuration
-    let client: EtcdClient
+    /// The connection to the cluster, with which its members can be changed.
+    public let client: EtcdClient
     let time: any TimeSource
     let broadcaster: WatchBroadcaster
     let loss = Mutex(StreamLoss())

@@ -1,5 +1,6 @@
 import APICore
 import Effects
+import Etcd
 import ResourceStore
 
 /// One stream of changes from etcd, in batches in the order of their revisions. All changes of a revision are in the

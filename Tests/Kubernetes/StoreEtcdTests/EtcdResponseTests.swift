@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Etcd
 import ResourceStore
 import Synchronization
 import Testing

@@ -1,40 +1,37 @@
 import CorbelAPI
 import Distributions
 import Effects
+import Etcd
 import HostStateMachine
 
-/// A member's JSON gateway (https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/), which writes IDs in decimal.
+/// Reaches a member through its JSON gateway, with the certificates on this host.
 struct EtcdGateway: EtcdAPI {
     let layout: EtcdLayout
     let effects: DatastoreEffects
     let url: String
 
     func members() async throws -> [DatastoreMember] {
-        let json = try await call("cluster/member/list")
-        return (json["members"]?.arrayValue ?? []).compactMap { member in
-            guard let id = member["ID"]?.stringValue else { return nil }
-            // A member that has never started has only peer URLs.
-            let urls = ["clientURLs", "peerURLs"].flatMap { member[$0]?.stringList ?? [] }
-            return DatastoreMember(
-                id: Self.hexadecimal(id), name: member["name"]?.stringValue ?? "",
-                address: Self.host(of: urls.first ?? ""), isVoter: member["isLearner"]?.boolValue != true)
+        try await call("list the members") { try await $0.members() }.map { member in
+            DatastoreMember(
+                id: Self.hexadecimal(member.id), name: member.name,
+                address: Self.host(of: member.clientURL ?? member.peerURL), isVoter: !member.isLearner)
         }
     }
 
-    func status() async throws -> EtcdStatus { EtcdStatus(json: try await call("maintenance/status")) }
+    func status() async throws -> EtcdStatus {
+        EtcdStatus(json: try await call("read the status") { try await $0.status() })
+    }
 
     func quota() async throws -> Int64 { try await Self.quota(at: "\(url)/metrics", through: httpClient()) }
 
-    func readWithQuorum() async throws {
-        _ = try await call("kv/range", ["key": .string(Base64.encode(Array("health".utf8)))])
-    }
+    func readWithQuorum() async throws { try await call("read with a quorum") { try await $0.readWithQuorum() } }
 
     func remove(_ id: String) async throws {
-        _ = try await call("cluster/member/remove", ["ID": .string(Self.decimal(id))])
+        try await call("remove the member \(id)") { try await $0.removeMember(Self.decimal(id)) }
     }
 
     func moveLeader(to id: String) async throws {
-        _ = try await call("maintenance/transfer-leadership", ["targetID": .string(Self.decimal(id))])
+        try await call("make \(id) the leader") { try await $0.moveLeader(to: Self.decimal(id)) }
     }
 
     private func httpClient() async throws -> any HTTPClient {
@@ -45,22 +42,12 @@ struct EtcdGateway: EtcdAPI {
                 privateKey: try await pem(layout.clientKey)))
     }
 
-    private func call(_ path: String, _ body: JSONValue = [:]) async throws -> JSONValue {
-        let httpClient = try await httpClient()
-        let request = HTTPRequest(
-            "POST", "\(url)/v3/\(path)", body: body.encoded, timeout: Self.timeout)
+    private func call<Value>(_ purpose: String, _ body: (EtcdClient) async throws -> Value) async throws -> Value {
+        let client = EtcdClient(try await httpClient(), endpoints: [url], timeout: Self.timeout)
         do {
-            let response = try await httpClient.send(request, limit: 1 << 20)
-            let json = try JSONValue(parsing: response.body)
-            guard response.status == 200 else {
-                let reason = json["message"]?.stringValue ?? json["error"]?.stringValue ?? "status \(response.status)"
-                throw HostFailure(.unavailable, "etcd: \(path): \(reason)")
-            }
-            return json
+            return try await body(client)
         } catch let error as StatusError {
-            throw HostFailure(.unavailable, "etcd: \(path): \(error.message)")
-        } catch let error as JSONError {
-            throw HostFailure(.unavailable, "etcd: \(path): the response is not JSON: \(error)")
+            throw HostFailure(.unavailable, "cannot \(purpose) at \(url): \(error.message)")
         }
     }
 }

@@ -4,7 +4,7 @@ import Effects
 
 /// Reaches a member without a gateway. It reads etcdctl's text, since the IDs in its JSON exceed a signed integer.
 struct Etcdctl: EtcdAPI {
-    let client: EtcdClient
+    let client: EtcdDatastore
 
     func members() async throws -> [DatastoreMember] {
         try await lines("member", "list").compactMap { line in

@@ -1,4 +1,5 @@
 import Effects
+import Etcd
 import HubStorage
 import HubSync
 import Registry
@@ -11,14 +12,14 @@ struct HubReplica: Sendable {
     /// The name of the EdgeHost on which this hub runs.
     let host: String
     /// `nil` before the migration.
-    let etcd: EtcdStore?
+    let etcd: EtcdClient?
     let storage: ReplicatedStorage
     let environment: HubEnvironment
 
     /// Returns `nil` for a hub that runs elsewhere.
     init?(_ store: any ResourceStore, clients: PeerClients, in environment: HubEnvironment) {
         guard let host = environment.configuration.ownHost else { return nil }
-        let etcd = store as? EtcdStore
+        let etcd = (store as? EtcdStore)?.client
         self.host = host
         self.etcd = etcd
         self.environment = environment
@@ -34,8 +35,9 @@ struct HubReplica: Sendable {
         }
     }
 
-    static func members(of etcd: EtcdStore?) async throws -> [HubMembership.Member] {
+    static func members(of etcd: EtcdClient?) async throws -> [HubMembership.Member] {
         guard let etcd else { return [] }
+        try await etcd.readWithQuorum()
         return try await etcd.members().map { member in
             let peer = try SocketEndpoint(String(member.peerURL.dropFirst("https://".count)))
             return HubMembership.Member(

@@ -6,8 +6,8 @@ import Synchronization
 import TestSupport
 import Testing
 
-@Suite("etcd client")
-struct EtcdClientTests {
+@Suite("etcd as a datastore")
+struct EtcdDatastoreTests {
     /// The second member has the ID that etcd's own tools show as `8e9e05c52164694d`.
     private static let members: JSONValue = [
         "members": [["ID": "26", "name": "host-1"], ["ID": "10276657743932975437", "name": "host-2"]]
@@ -215,11 +215,13 @@ struct EtcdClientTests {
     func reportsEtcdError() async throws {
         let host = EtcdHost { request in
             guard request.url.hasSuffix("member/remove") else { return HTTPResponse(Self.members) }
-            return HTTPResponse(["message": "etcdserver: unhealthy cluster"], status: 503)
+            return HTTPResponse(["code": 14, "message": "etcdserver: unhealthy cluster"], status: 503)
         }
         let failure = await #expect(throws: HostFailure.self) {
             try await host.client().remove("1a", of: nil)
         }
-        #expect(failure?.message == "etcd: cluster/member/remove: etcdserver: unhealthy cluster")
+        #expect(
+            failure?.message
+                == "cannot remove the member 1a at https://192.0.2.11:2379: etcd: etcdserver: unhealthy cluster")
     }
 }

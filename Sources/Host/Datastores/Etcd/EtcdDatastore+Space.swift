@@ -1,7 +1,7 @@
 import CorbelAPI
 import HostStateMachine
 
-extension EtcdClient: DatastoreSpace {
+extension EtcdDatastore: DatastoreSpace {
     var space: (any DatastoreSpace)? { self }
 
     func size() async throws -> DatabaseSize {

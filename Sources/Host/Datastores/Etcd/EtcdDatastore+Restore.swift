@@ -3,7 +3,7 @@ import Effects
 import HostStateMachine
 
 /// Restores follow https://etcd.io/docs/v3.5/op-guide/recovery/.
-extension EtcdClient {
+extension EtcdDatastore {
     /// What a restore adds to the revision. A client that has seen a later revision than the snapshot's would otherwise
     /// keep its cache. This is more than a month of 300 writes a second.
     private static let revisionBump = 1_000_000_000

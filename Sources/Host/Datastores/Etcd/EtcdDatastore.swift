@@ -3,8 +3,8 @@ import Distributions
 import Effects
 import HostStateMachine
 
-/// A client of an etcd member.
-struct EtcdClient: Datastore {
+/// A cluster's etcd, as one of its members shows it.
+struct EtcdDatastore: Datastore {
     let layout: EtcdLayout
     let effects: DatastoreEffects
     /// The address of the member's host.
@@ -13,8 +13,8 @@ struct EtcdClient: Datastore {
     /// The member's client URL.
     var url: String { "https://\(address.contains(":") ? "[\(address)]" : address):2379" }
 
-    func client(at address: String) -> EtcdClient {
-        EtcdClient(layout: layout, effects: effects, address: address)
+    func client(at address: String) -> EtcdDatastore {
+        EtcdDatastore(layout: layout, effects: effects, address: address)
     }
 
     func isMember() async throws -> Bool { try await effects.files.exists(layout.dataDirectory + "/member") }

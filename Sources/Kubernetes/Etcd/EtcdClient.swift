@@ -1,31 +1,35 @@
-import APICore
-import Effects
+public import APICore
+public import Effects
 import Synchronization
 
 /// A client for the JSON gateway of an etcd cluster (`https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/`).
 ///
 /// It stays with one member until a call fails there, and then fails over to the next.
-struct EtcdClient: Sendable {
+public struct EtcdClient: Sendable {
     /// The maximum length of a response. Values are in base64, so a response is longer than its contents.
-    static let responseLimit = 64 << 20
+    public static let responseLimit = 64 << 20
 
     private let httpClient: any HTTPClient
     private let endpoints: [String]
+    private let timeout: Duration
     private let position = Position()
 
     private final class Position: Sendable {
         let index = Mutex(0)
     }
 
-    /// - Parameter endpoints: URLs such as `https://192.0.2.1:2379`; at least one.
-    init(_ httpClient: any HTTPClient, endpoints: [String]) {
+    /// - Parameters:
+    ///   - endpoints: URLs such as `https://192.0.2.1:2379`; at least one.
+    ///   - timeout: How long one member has to respond.
+    public init(_ httpClient: any HTTPClient, endpoints: [String], timeout: Duration = .seconds(10)) {
         precondition(!endpoints.isEmpty, "an etcd cluster has at least one endpoint")
         self.httpClient = httpClient
+        self.timeout = timeout
         self.endpoints = endpoints.map { $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
     }
 
     /// Sends an idempotent request. It is tried at every member before it fails.
-    func send(_ path: String, _ request: JSONValue) async throws -> JSONValue {
+    public func send(_ path: String, _ request: JSONValue) async throws -> JSONValue {
         var failure = StatusError(.serviceUnavailable, "etcd has no endpoint")
         for _ in endpoints {
             do {
@@ -41,7 +45,7 @@ struct EtcdClient: Sendable {
 
     /// Sends a request that is not idempotent. After a failure it is unknown whether it was applied, so the error has
     /// no `retryAfter`: clients would repeat the request by themselves, and a JSON patch might add an element twice.
-    func sendOnce(_ path: String, _ request: JSONValue) async throws -> JSONValue {
+    public func sendOnce(_ path: String, _ request: JSONValue) async throws -> JSONValue {
         let index = member
         do {
             let response = try await httpClient.send(httpRequest(path, request, at: index), limit: Self.responseLimit)
@@ -55,7 +59,7 @@ struct EtcdClient: Sendable {
     }
 
     /// Opens a stream of JSON lines.
-    func stream(_ path: String, _ request: JSONValue) async throws -> HTTPStream {
+    public func stream(_ path: String, _ request: JSONValue) async throws -> HTTPStream {
         let index = member
         do {
             let stream = try await httpClient.open(httpRequest(path, request, at: index))
@@ -70,11 +74,11 @@ struct EtcdClient: Sendable {
     }
 
     /// The index of the member that is currently used.
-    var member: Int { position.index.withLock { $0 } }
+    public var member: Int { position.index.withLock { $0 } }
 
     /// Fails over to the next member, after a failed call or a broken stream. Only the first of several failures at one
     /// member has an effect; otherwise concurrent failures would skip healthy members.
-    func failOver(from failed: Int) {
+    public func failOver(from failed: Int) {
         position.index.withLock { index in
             if index == failed { index = (failed + 1) % endpoints.count }
         }
@@ -83,10 +87,10 @@ struct EtcdClient: Sendable {
     private func httpRequest(_ path: String, _ request: JSONValue, at index: Int) -> HTTPRequest {
         HTTPRequest(
             "POST", endpoints[index] + path, headers: [.init("Content-Type", "application/json")],
-            body: Array(request.encodedText.utf8), timeout: .seconds(10))
+            body: Array(request.encodedText.utf8), timeout: timeout)
     }
 
-    static func parse(_ body: [UInt8]) throws -> JSONValue {
+    public static func parse(_ body: [UInt8]) throws -> JSONValue {
         do {
             return try JSONValue(parsing: body, limits: JSONLimits(depth: 32, bytes: responseLimit))
         } catch {

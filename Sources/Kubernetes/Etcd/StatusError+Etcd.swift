@@ -1,17 +1,10 @@
-import APICore
+public import APICore
 import ResourceStore
 
 extension StatusError {
-    /// The error for an etcd that assigns revisions a second time. Nothing that is known by its revision is
-    /// valid any more.
-    static let repeatedRevisions = StatusError(
-        .conflict,
-        "etcd was restored from a snapshot, and its revisions have gone back: this server stops, and rejoins when "
-            + "it is started again")
-
     /// Converts an error of etcd's gateway. The body has gRPC's code and etcd's text (`api/v3rpc/rpctypes/error.go`).
     /// No other code converts these errors.
-    init(etcd body: JSONValue, status: Int) {
+    public init(etcd body: JSONValue, status: Int) {
         let text = body["error"]?.stringValue ?? body["message"]?.stringValue ?? "no message"
         let retry = Duration.seconds(1)
         switch (GRPCCode(rawValue: body["code"]?.intValue ?? 0), text) {
