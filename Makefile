@@ -84,8 +84,7 @@ NEEDS.vm-worker := machines
 NEEDS.snapshots := s3
 NEEDS.disaster := s3
 NEEDS.terraform := tofu
-NEEDS.on-call := browser screen
-$(foreach name,local-ui local-cluster local-operations appliance,$(eval NEEDS.$(name) := browser))
+$(foreach name,local-ui local-cluster local-operations appliance on-call virtual-machines,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
     $(if $(filter quickstart,$(SCENARIO)),docs))

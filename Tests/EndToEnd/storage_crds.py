@@ -38,24 +38,24 @@ def load() -> list[dict]:
         raise LabError("name the directory of the CRDs: make e2e SCENARIO=storage-gates CRDS=DIR")
     texts = [path.read_text() for path in sorted(Path(DIRECTORY).glob("*.yaml"))]
     source = (Path(DIRECTORY) / "validations_generated.go").read_text()
-    texts += [kubevirt_crd(kind, source) for kind in ["KubeVirt", "VirtualMachineInstance"]]
+    texts += [_kubevirt_crd(kind, source) for kind in ["KubeVirt", "VirtualMachineInstance"]]
     documents = [document for text in texts for document in re.split(r"^---\s*$", text, flags=re.MULTILINE)]
     wanted = [
         document for document in documents
         if "\nkind: CustomResourceDefinition" in document and any(f"name: {crd}" in document for crd in NAMES)]
-    crds = [parse(document) for document in wanted]
+    crds = [_parse(document) for document in wanted]
     if missing := NAMES - set(map(name, crds)):
         raise LabError(f"{DIRECTORY} lacks the CRDs {', '.join(sorted(missing))}")
     return crds
 
 
-def kubevirt_crd(kind: str, source: str) -> str:
+def _kubevirt_crd(kind: str, source: str) -> str:
     """KubeVirt's operator creates its CRDs at run time, from schemas in its source."""
     schema = re.search(rf'"{kind.lower()}": `(.*?)`', source, re.DOTALL)[1]
     return KUBEVIRT_CRD.format(kind=kind, plural=f"{kind.lower()}s", schema=textwrap.indent(schema, 6 * " "))
 
 
-def parse(document: str) -> dict:
+def _parse(document: str) -> dict:
     def without_description(item: dict) -> dict:
         return {key: value for key, value in item.items() if key != "description" or not isinstance(value, str)}
 

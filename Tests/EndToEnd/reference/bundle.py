@@ -71,14 +71,19 @@ def _push_lab_packs(hub: Hub, crds: str):
     hub.corbel("image", "push", hub.data / "nginx", containers.NGINX_IMAGE)
 
 
-def _push_content(hub: Hub):
-    """Stores the images, and the charts as the hub would import them from their repositories."""
-    images = _content("images")
+def push_images(hub: Hub):
+    """Stores the images of CONTENT."""
+    images = content("images")
     for marker in sorted(images.rglob("oci-layout")):
         hub.corbel("image", "push", marker.parent, marker.parent.relative_to(images))
+
+
+def _push_content(hub: Hub):
+    """Stores the images, and the charts as the hub would import them from their repositories."""
+    push_images(hub)
     for profile in [profiles.infrastructure(FIRST_VERSION), *profiles.add_ons()]:
         for reference in (layer["pack"] for layer in profile["spec"]["layers"] if "registry" in layer["pack"]):
-            chart = _content(f"packs/{reference['name']}-{reference['version']}.tgz")
+            chart = content(f"packs/{reference['name']}-{reference['version']}.tgz")
             pack = json.loads(hub.corbel("pack", "push", chart, "--print", "--output=json"))
             pack["metadata"]["name"] = f"{reference['registry']}.{pack['metadata']['name']}"
             pack["spec"]["registry"] = reference["registry"]
@@ -87,7 +92,7 @@ def _push_content(hub: Hub):
 
 def _snapshot_crds() -> str:
     if CONTENT:
-        return _content(f"packs/snapshot-crds-{SNAPSHOTTER}.yaml").read_text()
+        return content(f"packs/snapshot-crds-{SNAPSHOTTER}.yaml").read_text()
     try:
         return "\n---\n".join(urlopen(url, timeout=60).read().decode() for url in SNAPSHOT_CRDS)
     except OSError as error:
@@ -95,7 +100,7 @@ def _snapshot_crds() -> str:
                        "set CONTENT=DIR: see docs/development/lab.md") from None
 
 
-def _content(path: str) -> Path:
+def content(path: str) -> Path:
     if not (CONTENT / path).exists():
         raise LabError(f"CONTENT={CONTENT} lacks {path}: see docs/development/lab.md")
     return CONTENT / path

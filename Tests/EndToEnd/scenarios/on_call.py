@@ -1,6 +1,6 @@
 """An engineer gets from each alert to its cause in the console, and fixes a pod, an image, a disk and a kubelet.
 
-With CRDS=DIR it also covers the pages of virtual machines. The screenshots are in .build/screenshots/on-call."""
+The screenshots are in .build/screenshots/on-call."""
 
 import json
 import re
@@ -8,10 +8,7 @@ import time
 from datetime import datetime
 
 import checks
-import kubevirt
-import storage_crds
 from lab import network, programs
-from lab.api import field
 from lab.containers import NGINX_IMAGE
 from lab.host import Host
 from lab.lab import CLUSTER
@@ -49,7 +46,7 @@ def run(test: Scenario):
 
 def play(test: Scenario, page, worker: Host):
     steps = [workloads, crashing_pod, missing_image, full_disk, stopped_kubelet, shells, web_service, inventory,
-             *([virtual_machines] if storage_crds.DIRECTORY else []), outage, other_users]
+             kubernetes_down, outage, other_users]
     for step in steps:
         step(test, page, worker)
         test.check(step.__doc__, True)
@@ -262,40 +259,15 @@ def inventory(test: Scenario, page, worker: Host):
     page.inspect("host-hardware")
 
 
-def virtual_machines(test: Scenario, page, worker: Host):
-    """a virtual machine is created, migrated, stopped and started as KubeVirt's CRDs accept it, and shows its screen"""
-    site, path = test.lab.site, f"{BASE}/workloads/virtual-machines"
-    page.open(path)
-    page.see("KubeVirt is not installed")
-    kubevirt.install_crds(test.lab)
-    page.open(path)
-    page.click("Create")
-    page.fill({"Name": "erp", "Image": "quay.io/containerdisks/debian:12", "SSH public key": "ssh-ed25519 AAAA ada"})
-    page.inspect("machine-new")
-    page.click("Create")
-    machine = json.loads(site.kubectl("get", "virtualmachine", "erp", "-o", "json"))
-    assert field(machine, "spec", "dataVolumeTemplates")[0]["spec"]["source"]["registry"]["pullMethod"] == "node"
-    status = {"phase": "Running", "nodeName": worker.name, "conditions": [{"type": "LiveMigratable", "status": "True"}]}
-    instance = {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": {"name": "erp"},
-                "spec": machine["spec"]["template"]["spec"], "status": status}
-    site.kubectl("create", "-f", "-", input=json.dumps(instance))
-    site.kubectl("patch", "virtualmachine", "erp", "--type=merge", "-p", '{"status": {"printableStatus": "Running"}}')
-    page.see(f"Running {worker.name}", within="Virtual machines")
-    page.inspect("machines")
-    with kubevirt.screen(test.lab):
-        page.click("Screen")
-        page.press("Connect")
-        page.wait("the firmware's text is drawn", lambda: page.script("""
-            const canvas = document.querySelector(".stream canvas")
-            return canvas?.width && canvas.getContext("2d").getImageData(0, 0, canvas.width, 64).data.includes(168)"""))
-        page.inspect("machine-screen")
-        page.open(path)
-    page.click("Migrate", "Migrate")
-    assert site.kubectl("get", "virtualmachineinstancemigrations", "-o", "jsonpath={.items[*].spec.vmiName}") == "erp"
-    site.kubectl("delete", "virtualmachineinstance", "erp")
-    for action, strategy in [("Stop", "Halted"), ("Start", "Always")]:
-        page.click(action, action)
-        assert site.kubectl("get", "virtualmachine", "erp", "-o", "jsonpath={.spec.runStrategy}") == strategy
+def kubernetes_down(test: Scenario, page, worker: Host):
+    """a host's shell opens while the API server is down, and brings it back"""
+    control = next(iter(test.lab.hosts.values()))
+    control.run("sh", "-c", "systemctl stop kubelet && pkill --signal KILL --exact kube-apiserver")
+    page.open(f"/hosts/default/{control.name}/shell")
+    open_shell(page)
+    type_line(page, "echo servers-$(pgrep --count --exact kube-apiserver)", "servers-0")
+    type_line(page, "systemctl start kubelet && echo started-$((6 * 7))", "started-42")
+    test.expect("the API server is ready", lambda: (test.lab.site.kubectl("get", "--raw", "/readyz") == "ok", ""))
 
 
 def outage(test: Scenario, page, worker: Host):
