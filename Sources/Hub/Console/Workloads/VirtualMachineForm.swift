@@ -29,7 +29,7 @@ enum VirtualMachineForm {
                 form.text("key", "SSH public key", hint: "For the image's default user, if the image has cloud-init.")
             }
         }
-        return frame.page("Create a virtual machine", content: HTML([VirtualMachinePages.previewNotice, html]))
+        return frame.page("Create a virtual machine", content: html)
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {

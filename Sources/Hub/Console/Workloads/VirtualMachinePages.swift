@@ -24,12 +24,6 @@ enum VirtualMachinePages {
         }
     }
 
-    static var previewNotice: HTML {
-        .notice(
-            "These pages have been tested with KubeVirt's CRDs and with QEMU, but not with KubeVirt itself.",
-            title: "Preview")
-    }
-
     static func list(_ context: PageContext) async throws -> any Page {
         let frame = try await WorkloadFrame(context)
         return try await frame.tab {
@@ -45,13 +39,10 @@ enum VirtualMachinePages {
             }
             let path = ConsolePath.workloads(of: frame.cluster, "virtual-machines", "new")
             let create = frame.mayChange ? HTML.button("Create", link: path, style: .small, icon: .plus) : HTML()
-            return HTML.stack {
-                previewNotice
-                HTML.card("Virtual machines", actions: create) {
-                    rows.isEmpty
-                        ? HTML.paragraph("There are none yet.")
-                        : HTML.table(["Name", "State", "Host", "Address", ""], rows)
-                }
+            return HTML.card("Virtual machines", actions: create) {
+                rows.isEmpty
+                    ? HTML.paragraph("There are none yet.")
+                    : HTML.table(["Name", "State", "Host", "Address", ""], rows)
             }
         }
     }
@@ -84,7 +75,7 @@ enum VirtualMachinePages {
     static func screen(_ context: PageContext) async throws -> any Page {
         let (frame, key) = (try await WorkloadFrame(context), key(in: context))
         let view = StreamView.screen(GatewayPath.screen(of: key, in: frame.cluster.key))
-        var page = frame.page("Screen of \(key.name)", content: HTML([previewNotice, view]))
+        var page = frame.page("Screen of \(key.name)", content: view)
         page.isInteractive = true
         return page
     }
