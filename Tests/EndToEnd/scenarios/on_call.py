@@ -262,10 +262,10 @@ def inventory(test: Scenario, page, worker: Host):
 def kubernetes_down(test: Scenario, page, worker: Host):
     """a host's shell opens while the API server is down, and brings it back"""
     control = next(iter(test.lab.hosts.values()))
-    control.run("sh", "-c", "systemctl stop kubelet && pkill --signal KILL --exact kube-apiserver")
+    control.run("sh", "-c", "systemctl stop kubelet && kill -KILL $(pidof kube-apiserver)")
     page.open(f"/hosts/default/{control.name}/shell")
     open_shell(page)
-    type_line(page, "echo servers-$(pgrep --count --exact kube-apiserver)", "servers-0")
+    type_line(page, "echo servers-$(pidof kube-apiserver | wc -w)", "servers-0")
     type_line(page, "systemctl start kubelet && echo started-$((6 * 7))", "started-42")
     test.expect("the API server is ready", lambda: (test.lab.site.kubectl("get", "--raw", "/readyz") == "ok", ""))
 
