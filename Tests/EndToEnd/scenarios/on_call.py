@@ -85,6 +85,9 @@ def workloads(test: Scenario, page, worker: Host):
     page.click("Workloads")
     page.see("kube-system", within="Namespaces")
     page.inspect("workloads")
+    page.open(f"{BASE}/workloads/virtual-machines")
+    page.see("KubeVirt is not installed")
+    page.open(f"{BASE}/workloads")
     test.lab.site.kubectl("delete", "poddisruptionbudget/web", "-n", "web")
     page.click("web", within="Layers")
     page.see("Drift was corrected", within="Other objects", seconds=SOON)
@@ -279,7 +282,6 @@ def outage(test: Scenario, page, worker: Host):
     page.see("This is what you saw", seconds=SOON)
     page.see("ready", within="Workloads")
     page.inspect("layer-unreachable")
-    worker.run("systemctl", "reboot")
     control = next(iter(test.lab.hosts.values()))
 
     def recorded():
@@ -288,6 +290,10 @@ def outage(test: Scenario, page, worker: Host):
         return "default/offline" in history and time.time() - start.timestamp() > 60, ""
 
     test.expect("the site records the crashing pod, and an outage of more than a minute", recorded, 2 * SOON)
+    # A shutdown ends the pod for good, so it has to come after the crashes.
+    worker.run("systemctl", "reboot")
+    test.expect("the worker records its reboot", lambda: (
+        len(worker.boots) > 1 and "Reboot" in worker.run("cat", "/var/lib/corbel/history.json"), ""))
     test.lab.site.kubectl("delete", "pod", "offline", "--wait=false")
     for host in test.lab.hosts.values():
         network.set_uplink(host.address, is_up=True)
