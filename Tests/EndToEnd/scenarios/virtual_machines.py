@@ -29,7 +29,8 @@ SERVICE = {
 
 
 def blocker() -> str:
-    return "" if bundle.CONTENT else "needs `CONTENT=DIR`"
+    has_pack = bundle.CONTENT and any(bundle.CONTENT.glob("packs/kubevirt-*.yaml"))
+    return "" if has_pack else "needs `CONTENT=DIR` with KubeVirt"
 
 
 def prepare(directory: Path):
@@ -50,6 +51,7 @@ def run(test: Scenario):
         page.url = f"https://127.0.0.1:{test.lab.hub.port}"
         page.sign_in("admin")
         restart(test, page, boot)
+        create_with_disk(test, page)
 
 
 def kubevirt_layer() -> dict:
@@ -89,11 +91,14 @@ def instance(test: Scenario) -> dict:
 
 def expect_boot(test: Scenario, what: str, is_expected=bool) -> str:
     """Waits until the guest responds with the expected ID of its boot, and returns that ID."""
-    def boot() -> str:
-        return fetch(test.lab.hosts["host-1"].address, PORT).strip()
+    seen = []
 
-    test.expect(what, lambda: (is_expected(seen := boot()), seen), 2 * SOON)
-    return boot()
+    def responds():
+        seen.append(fetch(test.lab.hosts["host-1"].address, PORT).strip())
+        return is_expected(seen[-1]), seen[-1]
+
+    test.expect(what, responds, 2 * SOON)
+    return seen[-1]
 
 
 def create_machine(test: Scenario, page) -> str:
@@ -147,3 +152,15 @@ def restart(test: Scenario, page, boot: str):
     page.see("Stopped", within="Virtual machines", seconds=SOON)
     page.click("Start", "Start")
     expect_boot(test, "the console stops and starts it", boot.__ne__)
+
+
+def create_with_disk(test: Scenario, page):
+    page.open(LIST)
+    page.click("Create")
+    page.fill({"Name": "archive", "Image": guest.IMAGE})
+    page.click("Create")
+    page.see("archive", within="Virtual machines")
+    page.inspect("machines-without-cdi")
+    machine = test.lab.site.get("/apis/kubevirt.io/v1/namespaces/default/virtualmachines/archive")
+    source = machine["spec"]["dataVolumeTemplates"][0]["spec"]["source"]
+    test.check("KubeVirt accepts one with a disk, which only CDI could fill", source["registry"]["pullMethod"] == "node")
