@@ -31,15 +31,20 @@ help:
 install-%:
 	@Tools/install $*
 
+# With QUICK_BUILD=1, the debug build has no debug information, and the dependencies are compiled like
+# Corbel's own modules (docs/decisions/whole-module-builds.md). A change of this setting builds everything again.
+WHOLE_MODULES := -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo
+DEBUG_OPTIONS := $(if $(QUICK_BUILD),-debug-info-format none $(WHOLE_MODULES:%=-Xswiftc %))
+
 # CORBEL and CORBEL_AGENT name programs to use instead of the debug build.
 debug-corbel: $(if $(CORBEL),,install-build)
-	$(if $(CORBEL),,swift build --product corbel)
+	$(if $(CORBEL),,swift build $(DEBUG_OPTIONS) --product corbel)
 
 debug-programs: debug-corbel $(if $(CORBEL_AGENT),,install-build)
-	$(if $(CORBEL_AGENT),,swift build --product corbel-agent)
+	$(if $(CORBEL_AGENT),,swift build $(DEBUG_OPTIONS) --product corbel-agent)
 
 debug-tests: install-test
-	swift build --build-tests
+	swift build $(DEBUG_OPTIONS) --build-tests
 
 ##@ Start here
 
@@ -68,7 +73,7 @@ test: debug-tests ## everything that needs no cluster, no virtual machine and no
 check: install-test ## formatting, layering and style rules
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
-	swift test --filter ArchitectureTests
+	swift test $(DEBUG_OPTIONS) --filter ArchitectureTests
 
 docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 $(PYTHONS)/Docs/bin/python -B -m mkdocs build
@@ -93,6 +98,11 @@ e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and S
 	@$(if $(E2E_STEPS),$(AS_ROOT),$(WITH_TOOLS)) \
 	    CORBEL_DISTRIBUTION='$(DISTRIBUTION)' CORBEL_BINARY='$(BINARY)' CORBEL_KUBERNETES='$(KUBERNETES)' \
 	    $(if $(filter browser,$(NEEDS)),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO)
+
+# What every scenario downloads. It needs none of Corbel's programs, and so can run beside their build.
+lab-cache: install-lab
+	@$(AS_ROOT) python3 -c 'from lab import containers, distribution, roots; \
+	    roots.root("lab"); containers.archives(distribution.version())'
 
 # One version of each supported minor that conda-forge has.
 MINORS ?= 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3
