@@ -11,6 +11,8 @@ public struct NodeSpecification: Sendable, Hashable {
     public var nodeName: String
     /// The node's address within its site.
     public var address: String
+    /// In a dual-stack cluster, the node's address of the other IP family, if it has one.
+    public var secondAddress: String?
     public var role: HostPool.Role
     /// The version without a leading `v`. The slot contains the binaries of this version.
     public var kubernetesVersion: String
@@ -79,6 +81,9 @@ public struct NodeSpecification: Sendable, Hashable {
         let problems = problems + more
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), nodeName, problems) }
     }
+
+    /// The value of kubelet's `--node-ip`.
+    var nodeIP: String { address + (secondAddress.map { ",\($0)" } ?? "") }
 
     /// The address in the node's kubeconfigs, so that no host depends on the address of another.
     var balancer: String { "127.0.0.1:\(balancerPort)" }

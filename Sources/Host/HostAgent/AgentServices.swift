@@ -185,11 +185,11 @@ struct AgentServices: Sendable {
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
                 directory: directory, leadership: handover.leadership, logger: logger),
             layerContent: { [cache] in try await cache.layerContent($0) }, runtime: runtime, logger: logger)
-        let route = FallbackRoute(address: configuration.address, effects: effects)
+        let routes = FallbackRouteController(effects: effects) { [settings] in try await settings.nodeAddresses() }
         let own: [any Component] = [
             Service("balancer", balance), APIServerProber(access: access, time: effects.time),
             HostCertificateRequester(registration: registration, access: access, logger: logger),
-            FallbackRouteController(route: route, isMember: record.hasSettings), snapshots, snapshots.copier,
+            routes, snapshots, snapshots.copier,
             DatastoreController(configuration: configuration, effects: effects, link: link, logger: logger),
             Service("revocation") { try await handover.yieldWhileRevoked(hub.session) },
         ]
@@ -279,7 +279,7 @@ struct AgentServices: Sendable {
                 // would break the signature.
                 let key = owner.name == OwnerClients.hub ? await hub.revisionKey : nil
                 return (owner.client, owner.namespace, key)
-            })
+            }, secondAddress: { [trials] in try await trials.secondAddress() })
     }
 
     var executor: ActionExecutor {

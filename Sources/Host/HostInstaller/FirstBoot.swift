@@ -62,7 +62,7 @@ public struct FirstBoot: Sendable {
         guard try await files.exists(installerPath), try await !files.exists(path),
             let platform = await GuestPlatform.detect(files: files), platform.isCloud
         else { return false }
-        _ = try await address()
+        _ = try await address(in: SiteProperties())
         guard let volume = try await platform.userData(http: http()) else { return false }
         let before = try await storedUserData()
         try await adopt(volume)
@@ -103,14 +103,14 @@ public struct FirstBoot: Sendable {
         } else {
             logger.warning("the user data lacks corbel.hub.url or corbel.hub.ca: pair this host in its local UI")
         }
-        let address = try await address()
+        let address = try await address(in: userData.site)
         var ids: [String] = []
         for path in registration.idPaths { ids.append(await text(at: path)) }
         let serialNumber = await text(at: "/sys/class/dmi/id/product_serial")
         let name = NewHost.name(registration, ids: ids, serialNumber: serialNumber, mac: address.mac)
 
         configuration["name"] = .string(name)
-        configuration["address"] = .string(address.ip)
+        configuration["address"] = .string(address.ip.description)
         configuration["dataDirectory"] = .string(directory)
         try await setHostName(name)
         try await save(configuration)
@@ -171,16 +171,17 @@ public struct FirstBoot: Sendable {
     }
 
     /// Waits for an address from the DHCP server or the site properties. A site need not have a router.
-    private func address() async throws -> NewHost.Address {
+    private func address(in site: SiteProperties) async throws -> HostAddresses.Address {
         var poll = 0
         while true {
             let interfaces = try await commands.output(of: "ip", ["-json", "address", "show", "up"])
             let routes = try await commands.output(of: "ip", ["-json", "-4", "route", "show", "default"])
-            let address = NewHost.address(
-                interfaces: try JSONValue(parsing: interfaces), routes: (try? JSONValue(parsing: routes)) ?? [])
-            if let address, address.isRouted || poll >= Self.polls { return address }
+            let found = HostAddresses(interfaces: try JSONValue(parsing: interfaces).arrayValue ?? [], site: site)
+                .first(route: (try? JSONValue(parsing: routes))?.arrayValue?.first)
+            if let found, found.isFinal || poll >= Self.polls { return found.address }
             poll += 1
-            if poll.isMultiple(of: 5) { logger.notice("waiting for an address. Is the network cable plugged in?") }
+            let wanted = site.nodeAddresses.first.map { "the address \($0) (nodeAddresses)" } ?? "an address"
+            if poll.isMultiple(of: 5) { logger.notice("waiting for \(wanted). Is the network cable plugged in?") }
             try await time.sleep(for: Self.pollInterval)
         }
     }

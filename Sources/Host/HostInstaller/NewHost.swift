@@ -1,33 +1,8 @@
 import CloudConfig
 import CorbelAPI
 
-/// The name and the address that a new host gives itself. Neither ever changes.
+/// The name that a new host gives itself, which never changes.
 enum NewHost {
-    /// An IPv4 address of the machine, and the MAC address of its interface.
-    struct Address: Sendable, Hashable {
-        var ip: String
-        var mac: String
-        /// Whether the interface has the default route.
-        var isRouted: Bool
-    }
-
-    /// Returns the address on the interface of the default route, or else any; `nil` if the machine has none.
-    ///
-    /// - Parameters:
-    ///   - interfaces: The output of `ip -json address show up`.
-    ///   - routes: The output of `ip -json -4 route show default`.
-    static func address(interfaces: JSONValue, routes: JSONValue) -> Address? {
-        let route = routes.arrayValue?.first
-        let addresses = (interfaces.arrayValue ?? []).flatMap { interface -> [Address] in
-            let (mac, isRouted) = (interface["address"]?.stringValue ?? "", interface["ifname"] == route?["dev"])
-            return (interface["addr_info"]?.arrayValue ?? [])
-                .filter { $0["family"] == "inet" && $0["scope"] == "global" }
-                .compactMap { $0["local"]?.stringValue }.map { Address(ip: $0, mac: mac, isRouted: isRouted) }
-        }
-        return addresses.first { $0.ip == route?["prefsrc"]?.stringValue } ?? addresses.first(where: \.isRouted)
-            ?? addresses.first
-    }
-
     /// Returns the configured name, or else the prefix and the first usable one of the machine's IDs.
     ///
     /// - Parameter ids: The contents of the files in `corbel.idPaths`.

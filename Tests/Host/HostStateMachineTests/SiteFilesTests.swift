@@ -12,6 +12,26 @@ struct SiteFilesTests {
         ]
     ]
 
+    private static let server: JSONValue = [
+        "ethernets": [
+            "a": ["match": ["macaddress": "00:00:5e:00:53:01"], "set-name": "lan0"],
+            "b": ["match": ["path": "pci-0000:3b:00.0"]],
+        ],
+        "bonds": [
+            "b0": [
+                "interfaces": ["a", "b"], "mtu": 9000,
+                "parameters": ["mode": "active-backup", "primary": "a", "up-delay": 200],
+            ]
+        ],
+        "vlans": ["v7": ["id": 7, "link": "b0"]],
+        "bridges": [
+            "br0": [
+                "interfaces": ["v7"], "addresses": ["192.0.2.7/24"], "parameters": ["forward-delay": 4],
+                "routes": [["to": "default", "via": "192.0.2.1", "metric": 5]],
+            ]
+        ],
+    ]
+
     /// Properties, and the lines that each of their files has among others, separated by `|`.
     private static let cases: [(JSONValue, [String: String])] = [
         (["proxy": [:], "ntpServers": []], [:]),
@@ -32,6 +52,18 @@ struct SiteFilesTests {
             [
                 network + "v7.netdev": "Kind=vlan|Id=7", network + "v7.network": "MTUBytes=1400|DHCP=yes",
                 network + "e0.network": "Name=e0|VLAN=v7|DHCP=yes",
+            ]
+        ),
+        (
+            ["network": server],
+            [
+                network + "a.link": "PermanentMACAddress=00:00:5e:00:53:01|Name=lan0",
+                network + "a.network": "PermanentMACAddress=00:00:5e:00:53:01|Bond=b0|PrimarySlave=yes",
+                network + "b.network": "Path=pci-0000:3b:00.0|Bond=b0",
+                network + "b0.netdev": "Mode=active-backup|MIIMonitorSec=100ms|UpDelaySec=200ms",
+                network + "b0.network": "MTUBytes=9000|VLAN=v7", network + "v7.netdev": "Id=7",
+                network + "v7.network": "Bridge=br0", network + "br0.netdev": "Kind=bridge|STP=true|ForwardDelaySec=4s",
+                network + "br0.network": "Address=192.0.2.7/24|Destination=0.0.0.0/0|Gateway=192.0.2.1|Metric=5",
             ]
         ),
         (
@@ -70,5 +102,46 @@ struct SiteFilesTests {
         #expect(unbonding.reloadsNetwork && unbonding.removedPaths.count == 4 && unbonding.services.isEmpty)
         let cleanUps = SiteChange(from: port, to: SiteProperties()).cleanUps.map { $0.joined(separator: " ") }
         #expect(cleanUps == ["address delete 192.0.2.7/24 dev e0", "link set dev e0 mtu 1500"])
+    }
+
+    @Test("The two forms of a network replace each other, and a bridge outlives a change of its ports")
+    func netplan() {
+        let (short, old) = (SiteProperties(json: Self.bonded), SiteProperties(json: ["network": Self.server]))
+        #expect(short.laid(over: old) == short && old.laid(over: short) == old)
+        #expect(old.problems(at: "site", allowsCredentials: false).isEmpty)
+        var next = old
+        next.json["network", "bridges", "br0", "interfaces"] = ["b0"]
+        next.json["network", "bridges", "br0", "routes"] = nil
+        let cleanUps = SiteChange(from: old, to: next).cleanUps.map { $0.joined(separator: " ") }
+        #expect(cleanUps == ["link set dev v7 nomaster", "route delete default via 192.0.2.1 dev br0"])
+
+        func port(_ path: String) -> SiteProperties {
+            let device: JSONValue = [
+                "match": ["path": .string(path)], "addresses": ["192.0.2.7/24"], "macaddress": "00:00:5e:00:53:09",
+            ]
+            return SiteProperties(json: ["network": ["ethernets": ["a": device]]])
+        }
+        let moved = SiteChange(from: port("pci-1"), to: port("pci-2"))
+        #expect(moved.cleanUps == [["address", "delete", "192.0.2.7/24", "dev", "a"]] && moved.restoredPorts == ["a"])
+    }
+
+    private static let mistakes: [(String, JSONValue, String)] = [
+        ("bonds.b0.parameters.lacp-rate", "fast", "only in 802.3ad"), ("bonds.b0.parameters.primary", "c", "one of"),
+        ("bonds.b0.parameters.up-delay", "1\nX=1", "a time"), ("bonds.b0.interfaces", ["a", "c"], "the ethernets"),
+        ("bridges.br0.interfaces", ["a"], "also be a port"), ("vlans.v7.mtu", 9100, "at most 9000"),
+        ("vlans.v7.link", "a", "in no bond"), ("vlans.v7.link", "br0", "itself"),
+        ("vlans.v7.dhcp4", true, "port of br0"),
+        ("ethernets.b.match", [:], "set macaddress"), ("ethernets.b.match.path", "a\nB=1", "wildcards"),
+        ("ethernets.a.match.macaddress", "00:00", "MAC address"), ("ethernets.a.set-name", "b0", "same name"),
+        ("bridges.br0.routes", [["to": "default", "via": "10.0.0.1"]], "on-link"),
+        ("bridges.br0.routes", [["to": "::/0", "via": "192.0.2.1"]], "IPv4 and IPv6"),
+    ]
+
+    @Test("A network that cannot work is refused", arguments: mistakes)
+    func refuses(path: String, value: JSONValue, expected: String) {
+        var network = Self.server
+        network[path: path.split(separator: ".").map(String.init)] = value
+        let problems = SiteProperties(json: ["network": network]).problems(at: "site", allowsCredentials: false)
+        #expect(problems.contains { $0.description.contains(expected) }, "\(problems)")
     }
 }

@@ -63,6 +63,13 @@ struct SiteTrialTests {
         Case(properties: port(address, name: "e1"), actions: undone, result: .rolledBack, message: "no interface e1"),
         Case(properties: port("192.0.2.12"), actions: "save", result: .refused, message: "must keep its address"),
         Case(properties: port("10.0.0.2"), observed: "10.0.0.2", actions: undone, result: .rolledBack, message: "keep"),
+        Case(properties: ["nodeAddresses": ["10.0.0.0/8"]], actions: "save", result: .refused, message: "must keep"),
+        Case(
+            properties: ["nodeAddresses": ["10.0.0.0/8"]], isMember: false, actions: undone, result: .rolledBack,
+            message: "nodeAddresses"),
+        Case(
+            properties: ["nodeAddresses": ["10.0.0.0/8"]], observed: "10.0.0.2", isMember: false,
+            actions: kept + " restartAgent", result: .applied),
         Case(properties: port("10.0.0.2"), isMember: false, actions: undone, result: .rolledBack, message: "not get"),
         Case(
             properties: port("10.0.0.2"), observed: "10.0.0.2", isMember: false, actions: kept + " restartAgent",

@@ -48,7 +48,7 @@ enum SettingsRule {
 
     static func rule(forSiteProperty key: Substring) -> ImpactRule {
         let fields = SiteProperties.fields
-        if key == fields.interfaces.key { return interfaces }
+        if SiteProperties.machineKeys.contains(String(key)) { return interfaces }
         return [fields.nameservers.key, fields.searchDomains.key, fields.ntpServers.key].contains(String(key))
             ? servers : proxy
     }

@@ -32,7 +32,7 @@ extension Canonical {
                 .kubelet,
                 [
                     "container-runtime-endpoint": "unix://\(Self.containerd)", "containerd": Self.containerd,
-                    "node-ip": node.address, "resolv-conf": "/run/systemd/resolve/resolv.conf",
+                    "node-ip": node.nodeIP, "resolv-conf": "/run/systemd/resolve/resolv.conf",
                 ].merging(reservations(node)) { $1 })
         default: [:]
         }

@@ -92,7 +92,7 @@ struct KubeadmConfiguration {
 
     private func kubeletArguments(_ given: JSONValue) -> [JSONValue] {
         let labels = node.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
-        var own = [("node-ip", node.address), (Self.taintsFlag, registeredTaints(given))]
+        var own = [("node-ip", node.nodeIP), (Self.taintsFlag, registeredTaints(given))]
         if !labels.isEmpty { own.append(("node-labels", labels)) }
         let kept = (given["nodeRegistration", "kubeletExtraArgs"]?.arrayValue ?? []).filter { argument in
             !own.contains { $0.0 == argument["name"]?.stringValue }

@@ -72,7 +72,7 @@ extension Rancher {
             config["ingress-controller"] = config["ingress-controller"] ?? "none"
         }
         config["node-name"] = .string(node.nodeName)
-        config["node-ip"] = .string(node.address)
+        config["node-ip"] = .string(node.nodeIP)
         let lists = [
             "tls-san": [node.endpointHost], "node-label": node.labelArguments, "node-taint": node.taintArguments,
         ]

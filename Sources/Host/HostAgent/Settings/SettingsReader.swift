@@ -37,6 +37,8 @@ struct SettingsReader: Sendable {
     /// The owner at which the HostMachine was last seen: a client, the namespace, and the key that must have signed the
     /// revisions, if any.
     let owner: @Sendable () async -> (client: any ResourceClient, namespace: String, revisionKey: SignatureVerifier?)?
+    /// Returns the host's address of the other IP family.
+    var secondAddress: @Sendable () async throws -> String? = { nil }
 
     private var identity: HostIdentityStore {
         HostIdentityStore(directory: configuration.dataDirectory, files: record.files)
@@ -62,6 +64,7 @@ struct SettingsReader: Sendable {
         if history.last == nil { try requireOverlay(of: settings) }
         // Parse the settings first: unusable ones must not replace a copy.
         var node = try nodeSettings(settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
+        if node.specification.podCIDR.contains(",") { node.specification.secondAddress = try await secondAddress() }
         node.join = try fresh?.secret.document("join").map { try JoinMaterial(json: $0) }
         node.rotationKeys = fresh?.secret.document("rotation").flatMap(RotationKeys.init(json:))
         guard own != nil else { return node }
@@ -148,6 +151,14 @@ struct SettingsReader: Sendable {
     func lastNode() async throws -> NodeSettings? {
         guard let last = try await record.settings()?.last else { return nil }
         return try nodeSettings(last, kubernetesVersion: last.kubernetesVersion, hostCA: "")
+    }
+
+    /// Returns the node's address, and in a dual-stack cluster its second one; none for a host without a cluster.
+    func nodeAddresses() async throws -> [String] {
+        guard try await record.hasSettings() else { return [] }
+        // Damaged settings must not take the route of the first address away.
+        let isDualStack = (try? await record.settings())?.last?.network?.podCIDR.contains(",") ?? false
+        return [configuration.address] + [isDualStack ? try await secondAddress() : nil].compactMap(\.self)
     }
 
     /// Returns the access that the cluster's spec gives now; `nil` if the host has no cluster, or cannot read it.

@@ -49,8 +49,13 @@ struct FallbackRoute: Sendable {
 struct FallbackRouteController: Component {
     let name = "fallback route"
     let interval: Duration? = .seconds(10)
-    let route: FallbackRoute
-    let isMember: @Sendable () async throws -> Bool
+    let effects: HostEffects
+    /// Returns the addresses of the node, one for each of its cluster's IP families; none without a cluster.
+    let addresses: @Sendable () async throws -> [String]
 
-    func reconcile() async throws { if try await isMember() { try await route.addIfMissing() } }
+    func reconcile() async throws {
+        for address in try await addresses() {
+            try await FallbackRoute(address: address, effects: effects).addIfMissing()
+        }
+    }
 }

@@ -46,11 +46,27 @@ public struct SiteInstaller: Sendable {
     }
 
     private func configure(_ change: SiteChange) async throws {
+        let names = change.reloadsNetwork ? await MatchedPorts.names(commands: commands) : [:]
         for path in change.removedPaths { try await files.remove(path) }
         try await write(change.files)
-        for arguments in change.cleanUps { _ = try await commands.run(Command("ip", arguments)) }
+        for words in change.cleanUps {
+            let arguments = zip([""] + words, words).map { $0 == "dev" ? names[$1] ?? $1 : $1 }
+            _ = try await commands.run(Command("ip", arguments))
+        }
+        for id in change.restoredPorts { try await restoreMACAddress(of: names[id] ?? id) }
         if change.reloadsNetwork { try await run(Command("networkctl", ["reload"])) }
         if let overlay = change.overlay { try await OverlayLink(files: files, commands: commands).bringUp(overlay) }
+    }
+
+    private func restoreMACAddress(of port: String) async throws {
+        let shown = try await commands.run(Command("ip", ["-json", "link", "show", "dev", port])).output
+        // `ip` shows this field only if it differs from the current address.
+        guard let address = (try? JSONValue(parsing: shown))?.arrayValue?.first?["permaddr"]?.stringValue else {
+            return
+        }
+        // Many drivers take an address only while the port is down.
+        _ = try await commands.run(Command("ip", ["link", "set", "dev", port, "down"]))
+        _ = try await commands.run(Command("ip", ["link", "set", "dev", port, "address", address, "up"]))
     }
 
     private func write(_ written: [HostFile]) async throws {

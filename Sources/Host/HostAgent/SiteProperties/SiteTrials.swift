@@ -1,6 +1,7 @@
 import AgentRuntime
 import CorbelAPI
 import Effects
+import HostInstaller
 import HostStateMachine
 import HostStorage
 import HubConnection
@@ -43,6 +44,13 @@ struct SiteTrials: Sendable {
     /// Whether the host is a member of a cluster, or is joining one.
     func isMember() async throws -> Bool {
         try await StateStore(directory: configuration.dataDirectory, files: effects.files).hasSettings()
+    }
+
+    /// Returns the node's address of the other IP family, for a dual-stack cluster.
+    func secondAddress() async throws -> String? {
+        let site = await store.record().confirmed.laid(over: store.ownProperties())
+        let interfaces = try await NetworkInterfaces(effects: effects).query(["address", "show"]) ?? []
+        return IPAddress(address).flatMap(HostAddresses(interfaces: interfaces, site: site).second)?.description
     }
 
     /// Returns what the hub has to know.
@@ -175,7 +183,7 @@ struct SiteTrials: Sendable {
 
     private func probe(_ properties: SiteProperties) async throws -> SiteTrial.Probe {
         let failure = try await hub.failureToConnect(with: properties)
-        let addresses = try await globalAddresses().mapValues { $0.map(\.address) }
+        let addresses = try await probedAddresses()
         return SiteTrial.Probe(addresses: addresses, hubFailure: failure, isMember: try await isMember())
     }
 
@@ -192,10 +200,16 @@ struct SiteTrials: Sendable {
             try await effects.time.sleep(for: AgentHost.responseTime)
             return .failed("a user has undone it")
         }
-        let addresses = try await globalAddresses().mapValues { $0.map(\.address) }
+        let addresses = try await probedAddresses()
         var probe = SiteTrial.Probe(addresses: addresses, hubFailure: nil, isMember: try await isMember())
         probe.isConfirmed = keeps == true
         return .probed(probe)
+    }
+
+    private func probedAddresses() async throws -> [String: [IPAddress]] {
+        var addresses = try await globalAddresses().mapValues { $0.map(\.address) }
+        for (id, name) in await MatchedPorts.names(commands: effects.commands) { addresses[id] = addresses[name] }
+        return addresses
     }
 
     private func ownNetworks() async throws -> [String] {

@@ -53,7 +53,7 @@ public struct SiteTrial: Sendable {
 
     /// What a host observes during a trial.
     public struct Probe: Sendable {
-        /// The global addresses of each network interface, by its name.
+        /// The global addresses of each network interface, by its name, and also by its ID if a `match` selects it.
         public var addresses: [String: [IPAddress]]
         /// Why the hub was not reached over a new connection; `nil` if it was.
         public var hubFailure: String?
@@ -137,7 +137,7 @@ public struct SiteTrial: Sendable {
     /// Whether applying a revision, or returning to it, changes network interfaces.
     public func changesInterfaces(by revision: Revision) -> Bool {
         guard revision.name != record.confirmed.id else { return false }
-        return assignment(of: revision).laid(over: own).interfaces != record.confirmed.laid(over: own).interfaces
+        return assignment(of: revision).laid(over: own).links != record.confirmed.laid(over: own).links
     }
 
     private func changesRoute(to assignment: SiteAssignment) -> Bool {
@@ -193,18 +193,25 @@ public struct SiteTrial: Sendable {
         if let problem = properties.problems(at: "site", allowsCredentials: true).first {
             return [conclude(.refused, problem.description)]
         }
-        if isMember, let address = IPAddress(address), !properties.mayKeep(address) {
+        let isSelected = selectsAddress(properties, overlay: assignment.overlay)
+        if isMember, let address = IPAddress(address), !properties.mayKeep(address) || !isSelected {
             return [conclude(.refused, SiteProperties.fixedAddressRule(for: self.address))]
         }
         if let refusal = refusal(of: assignment.overlay, isMember: isMember) {
             return [conclude(.refused, refusal)]
         }
         let change = SiteChange(from: record.confirmed, to: assignment, over: own)
-        if change.isEmpty { return confirm(assignment) }
+        let keepsChoice = properties.nodeAddresses == record.confirmed.laid(over: own).nodeAddresses
+        if change.isEmpty, keepsChoice { return confirm(assignment) }
         record.trial = assignment
         (deadline, successes) = (now + (isLocal ? Self.confirmationTimeout : Self.timeout), 0)
         let interruption = conclude(.rolledBack, Self.interruption)
         return [interruption, .apply(change), isLocal ? .awaitConfirmation : .probe(assignment.laidForHub(over: own))]
+    }
+
+    /// Whether `nodeAddresses` allows the host's address. An overlay gives a host its address instead.
+    private func selectsAddress(_ properties: SiteProperties, overlay: OverlayInterface?) -> Bool {
+        overlay != nil || IPAddress(address).map { properties.selects($0) } ?? true
     }
 
     private func refusal(of overlay: OverlayInterface?, isMember: Bool) -> String? {
@@ -239,21 +246,29 @@ public struct SiteTrial: Sendable {
 
     private mutating func keep(_ trial: SiteAssignment, after probe: Probe) -> [Action] {
         let properties = trial.laidForHub(over: own)
-        let replacement = hasAddress(probe) ? nil : newAddress(in: probe, of: properties)?.description
+        let stays = hasAddress(probe) && selectsAddress(properties, overlay: trial.overlay)
+        let replacement = stays ? nil : newAddress(in: probe, of: properties)?.description
         guard let moved = trial.overlay?.address ?? replacement, moved != address else { return confirm(trial) }
         record.address = moved
         return confirm(trial) + [.restartAgent]
     }
 
     private func failure(in probe: Probe, of properties: SiteProperties) -> String? {
-        let names = properties.interfacesAndLinks.flatMap { ($0.bond?.ports ?? []) + [$0.name] }
-        if let missing = names.first(where: { probe.addresses[$0] == nil }) {
+        let links = properties.links
+        if let missing = links.first(where: { probe.addresses[$0.id] == nil }) {
             let known = probe.addresses.keys.sorted().prefix(16).joined(separator: ", ")
-            return "the host has no interface \(missing), only \(known)"
+            guard let match = missing.device.match else {
+                return "the host has no interface \(missing.id), only \(known)"
+            }
+            return "none of the interfaces \(known) is \(missing.id), which must match \(match.json.encodedText)"
         }
-        for interface in properties.interfaces {
-            let missing = interface.ipAddresses.first { probe.addresses[interface.name]?.contains($0) != true }
-            if let missing { return "\(interface.name) did not get the address \(missing)" }
+        for link in links {
+            let missing = link.device.ipAddresses.first { probe.addresses[link.id]?.contains($0) != true }
+            if let missing { return "\(link.id) did not get the address \(missing)" }
+        }
+        for (index, wanted) in properties.nodeAddresses.enumerated()
+        where !probe.addresses.values.joined().contains(where: { properties.selects($0, asSecond: index > 0) }) {
+            return "the host has no address that matches \(wanted) (nodeAddresses)"
         }
         if let overlay = record.trial?.overlay, let reason = Self.problem(of: overlay, in: probe) { return reason }
         if probe.isMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
@@ -275,16 +290,17 @@ public struct SiteTrial: Sendable {
 
     /// Whether a member lacks its address, and no DHCP server can return it. Waiting would not help.
     private func hasLostAddress(_ probe: Probe, with properties: SiteProperties) -> Bool {
-        let interfaces = properties.interfacesAndLinks
-        return probe.isMember && !hasAddress(probe) && !interfaces.isEmpty && !interfaces.contains { $0.usesDHCP }
+        let links = properties.links
+        return probe.isMember && !hasAddress(probe) && !links.isEmpty && !links.contains { $0.device.usesDHCP }
     }
 
-    /// Returns the first address of the interface that has carried the overlay, of that with a gateway, or else of the
-    /// first that has one.
+    /// Returns the first address that `nodeAddresses` allows: of the interface that has carried the overlay, of that
+    /// with a gateway, or else of the first that has one.
     private func newAddress(in probe: Probe, of properties: SiteProperties) -> IPAddress? {
-        if let link = record.confirmed.overlay?.link, let outer = probe.addresses[link]?.first { return outer }
-        let listed = properties.interfaces.filter { $0.gateway != nil } + properties.interfaces
-        return (listed.map { $0.name } + probe.addresses.keys.sorted()).compactMap { probe.addresses[$0]?.first }.first
+        let listed = properties.links.filter(\.device.isRouted) + properties.links
+        let carrier: [String] = record.confirmed.overlay.map { [$0.link] } ?? []
+        let names = carrier + listed.map(\.id) + probe.addresses.keys.sorted()
+        return names.flatMap { probe.addresses[$0] ?? [] }.first { properties.selects($0) }
     }
 
     private mutating func confirm(_ assignment: SiteAssignment) -> [Action] {

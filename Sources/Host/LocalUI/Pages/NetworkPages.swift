@@ -67,7 +67,7 @@ enum NetworkPages {
         let site = network.effective
         let proxies = [site.proxy?.httpProxy, site.proxy?.httpsProxy].map(ProxyForm.withoutCredentials)
         let values: [(key: String, title: String, texts: [String])] = [
-            ("interfaces", "Configured interfaces", site.interfaces.map { $0.name }),
+            (site.has(\.network) ? "network" : "interfaces", "Configured interfaces", site.links.map(\.id)),
             ("nameservers", "DNS servers", site.nameservers), ("searchDomains", "Search domains", site.searchDomains),
             ("ntpServers", "Time servers", site.ntpServers), ("proxy", "Proxy", proxies.filter { !$0.isEmpty }),
             ("caCertificates", "Further CAs", ["\(site.certificates.count)"]),

@@ -117,6 +117,11 @@ struct InterfaceForm: PropertyForm {
             form.select("mode", "Mode of the bond", modes, value: interface.bond?.mode.rawValue ?? ""),
         ]
         return .card {
+            if site.has(\.network) {
+                HTML.notice(
+                    "This host's bonds, VLANs, bridges and routes are set in `network`. A change here replaces all of "
+                        + "them with this one interface, until you revert the change.", .attention)
+            }
             HTML(addressing)
             HTML.disclosure("VLAN or bond", isOpen: name.isEmpty) { HTML(links) }
             if known != nil { HTML.row { form.button("Remove these settings", value: "remove", style: .danger) } }

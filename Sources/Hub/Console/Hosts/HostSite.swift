@@ -37,7 +37,9 @@ enum HostSite {
         let text = frame.host.site.isEmpty ? "" : frame.host.site.json.yamlText
         let field = form.textArea(
             "site", "Site properties, as YAML", value: text, rows: 16,
-            hint: "`proxy`, `caCertificates`, `ntpServers`, `nameservers`, `searchDomains` and `interfaces`.",
+            hint:
+                "`proxy`, `caCertificates`, `ntpServers`, `nameservers`, `searchDomains`, `nodeAddresses`, and either "
+                + "`interfaces` or `network`, which takes a file of netplan.",
             placeholder: example, path: "spec.site")
         let isMember = frame.host.siteStatus.isMember
         return frame.form("Edit site properties") {

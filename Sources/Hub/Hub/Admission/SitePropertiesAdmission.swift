@@ -16,8 +16,10 @@ struct SitePropertiesAdmission: AdmissionPlugin {
         var problems = site.problems(at: "spec.site", allowsCredentials: false)
         if request.object.groupKind == EdgeHost.groupKind {
             problems += try await addressProblems(of: EdgeHost(request.object), old: request.old.map { EdgeHost($0) })
-        } else if site.has(\.interfaces) {
-            problems.append(.forbidden("spec.site.interfaces", "set interfaces in spec.site of each EdgeHost"))
+        } else {
+            for key in SiteProperties.machineKeys where site.json[key] != nil {
+                problems.append(.forbidden("spec.site.\(key)", "set \(key) in spec.site of each EdgeHost"))
+            }
         }
         guard problems.isEmpty else { throw request.invalid(problems) }
         if site.proxy != old.proxy, let name = site.proxy?.credentialsFrom?.name {
@@ -28,12 +30,17 @@ struct SitePropertiesAdmission: AdmissionPlugin {
 
     /// Refuses another address for a host that a pool lists. The host itself refuses what the hub cannot foresee.
     private func addressProblems(of host: EdgeHost, old: EdgeHost?) async throws -> [FieldError] {
-        guard let text = old?.address, let address = IPAddress(text), !host.site.mayKeep(address),
+        guard let text = old?.address, let address = IPAddress(text),
             let name = host.consumerCluster,
             let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: name),
             cluster.pools.contains(where: { $0.hosts.contains(host.name) })
         else { return [] }
-        let addresses = JSONValue(host.site.interfaces.flatMap { $0.addresses })
-        return [.invalid("spec.site.interfaces", addresses, SiteProperties.fixedAddressRule(for: text))]
+        let (site, rule) = (host.site, SiteProperties.fixedAddressRule(for: text))
+        if host.consumer?.overlayAddress == nil, !site.selects(address) {
+            return [.invalid("spec.site.nodeAddresses", JSONValue(site.nodeAddresses), rule)]
+        }
+        guard !site.mayKeep(address) else { return [] }
+        let field = site.has(\.network) ? "spec.site.network" : "spec.site.interfaces"
+        return [.invalid(field, JSONValue(site.links.flatMap { $0.device.addresses }), rule)]
     }
 }

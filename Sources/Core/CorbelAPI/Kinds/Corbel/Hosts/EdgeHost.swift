@@ -31,7 +31,7 @@ public struct EdgeHost: TypedResource, JSONView {
             .immediate(because: "it only gives or removes access"))
         public let site = Field<SiteProperties>(
             "spec.site",
-            "The host's proxy, CAs, time servers, DNS and interfaces. Each property replaces that of its cluster and "
+            "The host's proxy, CAs, time servers, DNS and network. Each property replaces that of its cluster and "
                 + "of its own user data.",
             .omitEmpty, .rolledOut)
 

@@ -44,7 +44,7 @@ public struct SiteAssignment: NestedObject {
     public func succeeding(_ previous: SiteAssignment) -> SiteAssignment {
         var local = previous.local
         for (key, value) in self.properties.json.objectValue ?? [:] where value != previous.properties.json[key] {
-            local.json[key] = nil
+            for key in SiteProperties.linkKeys.contains(key) ? SiteProperties.linkKeys : [key] { local.json[key] = nil }
         }
         var result = self
         result.local = local

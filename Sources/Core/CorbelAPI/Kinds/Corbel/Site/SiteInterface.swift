@@ -1,4 +1,4 @@
-/// A network interface of a host: an element of `interfaces` in ``SiteProperties``.
+/// A network interface of a host: an element of `interfaces` in ``SiteProperties``, the short form of a ``SiteNetwork``.
 public struct SiteInterface: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>(
@@ -21,8 +21,23 @@ public struct SiteInterface: NestedObject {
 
     public var usesDHCP: Bool { self.dhcp ?? self.addresses.isEmpty }
 
-    /// The static addresses, without their prefix lengths.
-    public var ipAddresses: [IPAddress] { self.addresses.compactMap { IPAddress(String($0.prefix { $0 != "/" })) } }
+    /// The interface as a device of netplan.
+    var link: NetworkLink {
+        var device = NetworkDevice()
+        (device.addresses, device.mtu, device.dhcp4, device.dhcp6) = (self.addresses, self.mtu, usesDHCP, usesDHCP)
+        device.nameservers.addresses = self.nameservers
+        if self.gateway?.contains(":") == true {
+            device.gateway6 = self.gateway
+        } else {
+            device.gateway4 = self.gateway
+        }
+        (device.vlanID, device.link) = (self.vlan?.id, self.vlan?.link)
+        if let bond = self.bond {
+            (device.ports, device.parameters) = (bond.ports, ["mode": .string(bond.mode.rawValue)])
+        }
+        return NetworkLink(
+            id: self.name, kind: self.bond != nil ? .bond : self.vlan != nil ? .vlan : .ethernet, device: device)
+    }
 
     public struct VLAN: NestedObject {
         public final class Fields: Sendable {

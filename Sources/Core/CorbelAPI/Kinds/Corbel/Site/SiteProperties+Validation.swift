@@ -19,7 +19,17 @@ extension SiteProperties {
             let field = "\(path).interfaces[\(index)]"
             problems += interface.problems(at: field) + linkProblems(of: interface, at: field)
         }
-        return problems
+        if has(\.interfaces), has(\.network) {
+            problems.append(.forbidden("\(path).interfaces", "set either this or network, which can say the same"))
+        }
+        return problems + self.network.problems(at: "\(path).network") + nodeAddressProblems(at: path)
+    }
+
+    private func nodeAddressProblems(at path: String) -> [FieldError] {
+        let (field, given) = ("\(path).nodeAddresses", self.nodeAddresses)
+        let problems = ValueSyntax.addressOrRange.problems(in: given, at: field)
+        guard problems.isEmpty, Set(given.map { $0.contains(":") }).count < given.count else { return problems }
+        return [.invalid(field, JSONValue(given), "must have at most one entry for IPv4 and one for IPv6")]
     }
 
     /// Returns each certificate of a text in PEM format (RFC 7468); `nil` if the text contains anything else, or a
@@ -68,8 +78,9 @@ extension SiteProperties {
     /// Whether a host can keep an address: an interface has it, or no interface has a static address of its range.
     /// A host that loses its address for another reason notices that when it tries the properties.
     public func mayKeep(_ address: IPAddress) -> Bool {
-        if self.interfaces.contains(where: { $0.ipAddresses.contains(address) }) { return true }
-        return !self.interfaces.filter { !$0.usesDHCP }.flatMap { $0.addresses }
+        let devices = links.map(\.device)
+        if devices.contains(where: { $0.ipAddresses.contains(address) }) { return true }
+        return !devices.filter { !$0.usesDHCP }.flatMap { $0.addresses }
             .contains { IPAddressRange($0)?.contains(address) ?? false }
     }
 
@@ -120,47 +131,9 @@ extension SiteInterface {
         if self.vlan != nil, self.bond != nil {
             problems.append(.forbidden("\(path).vlan", "a bond is no VLAN; add an interface whose vlan.link names it"))
         }
-        if let gateway = self.gateway, !isReachable(gateway) {
-            let detail = "must be another IP address in the range of one of `addresses`"
-            problems.append(.invalid("\(path).gateway", .string(gateway), detail))
+        if let gateway = self.gateway, !link.device.reaches(gateway) {
+            problems.append(.invalid("\(path).gateway", .string(gateway), NetworkDevice.gatewayRule))
         }
         return problems
-    }
-
-    private func isReachable(_ text: String) -> Bool {
-        guard let gateway = IPAddress(text), !ipAddresses.contains(gateway) else { return false }
-        return (self.addresses + ["fe80::/10"]).contains { IPAddressRange($0)?.contains(gateway) ?? false }
-    }
-}
-
-/// A kind of value, with its description for errors.
-private struct ValueSyntax: Sendable {
-    let meaning: String
-    let isValid: @Sendable (String) -> Bool
-
-    static let address = ValueSyntax(meaning: "an IP address, such as 192.0.2.53") { IPAddress($0) != nil }
-    static let prefixedAddress = ValueSyntax(meaning: "an IP address with a prefix length, such as 192.0.2.11/24") {
-        IPAddressRange($0) != nil
-    }
-    static let domain = ValueSyntax(meaning: "a DNS name, such as example.com") {
-        $0.utf8.count <= 253 && $0.wholeMatch(of: /[-A-Za-z0-9_]+(\.[-A-Za-z0-9_]+)*/) != nil
-    }
-    static let server = ValueSyntax(meaning: "a DNS name or an IP address") {
-        ValueSyntax.domain.isValid($0) || ValueSyntax.address.isValid($0)
-    }
-    static let exception = ValueSyntax(meaning: "one domain, IP address or range, such as .example.com or 10.0.0.0/8") {
-        IPAddressRange($0) != nil || ValueSyntax.server.isValid(String($0.trimmingPrefix(/\*?\./)))
-    }
-    static let interface = ValueSyntax(meaning: "up to 15 letters, digits, '.', '_' and '-', starting with a letter") {
-        $0.wholeMatch(of: /[A-Za-z][-A-Za-z0-9._]{0,14}/) != nil
-    }
-
-    func problems(in value: String?, at path: String) -> [FieldError] {
-        guard let value, !isValid(value) else { return [] }
-        return [.invalid(path, .string(value), "must be \(meaning)")]
-    }
-
-    func problems(in values: [String], at path: String) -> [FieldError] {
-        values.enumerated().flatMap { problems(in: $1, at: "\(path)[\($0)]") }
     }
 }
