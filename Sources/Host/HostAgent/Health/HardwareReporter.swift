@@ -31,6 +31,8 @@ struct HardwareReporter: Component {
             lastFullReading = effects.time.uptime
         }
         hardware.ports = await ports()
+        let arrays = try? await effects.files.read("/proc/mdstat", limit: 1 << 20)
+        hardware.degradedArrays = Self.degradedArrays(in: String(repairing: arrays ?? []))
         current.change { $0 = hardware }
         await report(Array(hardware.faults.prefix(16)))
     }
@@ -84,6 +86,13 @@ struct HardwareReporter: Component {
             ports.append(port)
         }
         return ports
+    }
+
+    /// In `/proc/mdstat`, the line after an array's name has an underscore for each missing disk, as in `[U_]`.
+    static func degradedArrays(in status: String) -> [String] {
+        let lines = status.split(separator: "\n")
+        let degraded = zip(lines, lines.dropFirst()).filter { $0.hasPrefix("md") && $1.contains(/\[U*_[U_]*\]/) }
+        return degraded.prefix(16).compactMap { tidy(String($0.0.prefix { $0 != " " })) }
     }
 
     /// A line of `lspci -mm` is the slot, and then the class, the maker and the model, each in quotes.

@@ -7,6 +7,9 @@ public struct HostHardware: NestedObject {
         public let firmware = Field<String?>("firmware", "The version of the BIOS or UEFI firmware.", .length(0...80))
         public let disks = Field<[Disk]>("disks", "The first 48 local disks.", .count(0...48))
         public let ports = Field<[Port]>("ports", "The first 24 network ports.", .count(0...24))
+        public let degradedArrays = Field<[String]>(
+            "degradedArrays", "The first 16 software RAID arrays that lack a disk, such as a mirrored boot disk.",
+            .omitEmpty, .count(0...16), .each(.length(0...80)))
         public let gpus = Field<[String]>(
             "gpus", "The makers and models of the first 16 GPUs.", .count(0...16), .each(.length(0...80)))
     }
@@ -57,7 +60,7 @@ public struct HostHardware: NestedObject {
         let ports = self.ports.filter { !$0.hasCarrier }.compactMap { port in
             port.bond.map { "the port \(port.name) of the bond \($0) has no link" }
         }
-        return disks + ports
+        return disks + self.degradedArrays.map { "the RAID array \($0) lacks a disk" } + ports
     }
 
     /// All names and numbers by which people search for a machine.
