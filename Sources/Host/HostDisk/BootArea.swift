@@ -57,21 +57,21 @@ public struct BootArea: Sendable {
     /// The part of the first sector that a BIOS runs.
     var code: [UInt8] { Array(bytes.prefix(Self.codeSize)) }
 
-    /// Returns the area with the kernel arguments of one machine in `machine.env`. The file fills one cluster, which
+    /// Returns the area with the settings of one machine in `machine.env`. The file fills one cluster, which
     /// is found by its content.
-    func setting(kernelArguments: String) throws -> BootArea {
+    func setting(kernelArguments: String, isMirrored: Bool) throws -> BootArea {
         let empty = Self.machineEnvironment(kernelArguments: "")
         let sectors = stride(from: Int(DiskLayout.boot.lowerBound), to: bytes.count, by: DiskLayout.sectorSize)
         guard let start = sectors.first(where: { bytes[$0...].starts(with: empty) }) else {
             throw EffectError(.corrupt, "the boot partition lacks machine.env")
         }
         var result = bytes
-        let block = Self.machineEnvironment(kernelArguments: kernelArguments)
+        let block = Self.machineEnvironment(kernelArguments: kernelArguments, isMirrored: isMirrored)
         result.replaceSubrange(start..<start + block.count, with: block)
         return BootArea(bytes: result)
     }
 
-    private static func machineEnvironment(kernelArguments: String) -> [UInt8] {
-        GrubEnvironment.block(["machine_arguments=\(kernelArguments)"])
+    private static func machineEnvironment(kernelArguments: String, isMirrored: Bool = false) -> [UInt8] {
+        GrubEnvironment.block(["machine_arguments=\(kernelArguments)"] + (isMirrored ? ["is_mirrored=yes"] : []))
     }
 }

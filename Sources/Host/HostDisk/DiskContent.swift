@@ -13,12 +13,13 @@ public struct DiskContent: Sendable {
     /// The file on the data partition with the user data that is in effect.
     public static let userDataFile = "user-data.json"
 
-    private static let manifestFile = "manifest.json", bootAreaFile = "boot.img"
+    private static let manifestFile = "manifest.json"
 
     /// The image file for slot A.
     public let systemPath: String
     public let system: SlotImage
-    public let bootArea: BootArea
+    /// The boot area for each size of sectors, since a FAT depends on that.
+    public let bootAreas: [Int: BootArea]
     /// The public keys that may sign images, in PEM format, by their IDs.
     public var trustedKeys: [String: String]
     public var userData: JSONValue
@@ -26,12 +27,13 @@ public struct DiskContent: Sendable {
     public let hasSecureBoot: Bool
 
     public init(
-        systemPath: String, system: SlotImage, bootArea: BootArea, trustedKeys: [String: String], userData: JSONValue,
+        systemPath: String, system: SlotImage, bootAreas: [Int: BootArea], trustedKeys: [String: String],
+        userData: JSONValue,
         hasSecureBoot: Bool = false
     ) {
         self.systemPath = systemPath
         self.system = system
-        self.bootArea = bootArea
+        self.bootAreas = bootAreas
         self.trustedKeys = trustedKeys
         self.userData = userData
         self.hasSecureBoot = hasSecureBoot
@@ -41,15 +43,19 @@ public struct DiskContent: Sendable {
     public init(medium directory: String, files: any FileReader) async throws {
         let manifest = try? JSONValue(
             parsing: try await files.read("\(directory)/\(Self.manifestFile)", limit: 8 << 20))
-        let bootArea = try await files.read("\(directory)/\(Self.bootAreaFile)", limit: 16 << 20)
+        var bootAreas: [Int: BootArea] = [:]
+        for size in [DiskLayout.sectorSize, DiskLayout.largeSectorSize] {
+            let bytes = try await files.read("\(directory)/\(Self.bootAreaFile(size))", limit: 16 << 20)
+            bootAreas[size] = BootArea(bytes: bytes)
+        }
         guard let manifest, let version = manifest["version"]?.stringValue, let size = manifest["bytes"]?.intValue,
             let digest = manifest["digest"]?.stringValue, let userData = manifest["userData"],
-            manifest["bootArea"]?.stringValue == SHA256Digest.prefixed(of: bootArea)
+            manifest["bootAreas"]?.stringMap == Self.digests(of: bootAreas)
         else { throw EffectError(.corrupt, "the installer's files are damaged") }
         self.init(
             systemPath: "\(directory)/\(Self.systemFile)",
             system: SlotImage(version: version, digest: digest, byteCount: Int64(size)),
-            bootArea: BootArea(bytes: bootArea), trustedKeys: manifest["trustedKeys"]?.stringMap ?? [:],
+            bootAreas: bootAreas, trustedKeys: manifest["trustedKeys"]?.stringMap ?? [:],
             userData: userData, hasSecureBoot: manifest["secureBoot"]?.boolValue ?? false)
     }
 
@@ -57,11 +63,19 @@ public struct DiskContent: Sendable {
     public var mediumFiles: [String: [UInt8]] {
         let manifest: JSONValue = [
             "version": .string(system.version), "digest": .string(system.digest), "bytes": .integer(system.byteCount),
-            "bootArea": .string(SHA256Digest.prefixed(of: bootArea.bytes)), "trustedKeys": JSONValue(trustedKeys),
+            "bootAreas": JSONValue(Self.digests(of: bootAreas)), "trustedKeys": JSONValue(trustedKeys),
             "userData": userData, "secureBoot": .bool(hasSecureBoot),
         ]
         let room = Array("{}".utf8) + [UInt8](repeating: UInt8(ascii: " "), count: (256 << 10) - 2)
-        return [Self.manifestFile: manifest.encoded, Self.siteFile: room, Self.bootAreaFile: bootArea.bytes]
+        var files = [Self.manifestFile: manifest.encoded, Self.siteFile: room]
+        for (size, area) in bootAreas { files[Self.bootAreaFile(size)] = area.bytes }
+        return files
+    }
+
+    private static func bootAreaFile(_ sectorSize: Int) -> String { "boot-\(sectorSize).img" }
+
+    private static func digests(of areas: [Int: BootArea]) -> [String: String] {
+        Dictionary(areas.map { (bootAreaFile($0), SHA256Digest.prefixed(of: $1.bytes)) }) { $1 }
     }
 
     /// Returns the first files of the data partition, by their paths in it.

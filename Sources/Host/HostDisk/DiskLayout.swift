@@ -2,8 +2,10 @@ import Effects
 
 /// Where the partitions of a host's disk are (`docs/explanation/hosts.md`). All ranges are in bytes.
 public struct DiskLayout: Sendable, Hashable {
-    /// The size of a logical sector. Disks with larger ones are not supported.
+    /// The size of a logical sector on most disks, and on all that a BIOS starts.
     public static let sectorSize = 512
+    /// The size of a logical sector on a "4Kn" disk.
+    public static let largeSectorSize = 4096
     static let mebibyte: Int64 = 1 << 20
 
     /// The part of GRUB that a BIOS cannot load with the first sector.
@@ -13,6 +15,8 @@ public struct DiskLayout: Sendable, Hashable {
     public static let boot: Range<Int64> = mebibyte..<(273 * mebibyte)
 
     public let diskSize: Int64
+    /// The size of this disk's logical sectors.
+    public let sectorSize: Int
     public let slotA: Range<Int64>
     public let slotB: Range<Int64>
     public let data: Range<Int64>
@@ -29,7 +33,10 @@ public struct DiskLayout: Sendable, Hashable {
 
     /// - Parameter slotSize: A multiple of 1 MiB.
     /// - Throws: `noSpace` if the image does not fit into a slot, or the slots do not fit onto the disk.
-    public init(diskSize: Int64, slotSize: Int64, imageSize: Int64, encryptsData: Bool = false) throws {
+    public init(
+        diskSize: Int64, sectorSize: Int = Self.sectorSize, slotSize: Int64, imageSize: Int64,
+        encryptsData: Bool = false
+    ) throws {
         try Self.check(slotSize: slotSize, imageSize: imageSize)
         let least = Self.minimumDiskSize(slotSize: slotSize)
         guard diskSize >= least else {
@@ -39,6 +46,7 @@ public struct DiskLayout: Sendable, Hashable {
                     + "\(least >> 20): use a larger disk, or a smaller install.system.size")
         }
         self.diskSize = diskSize
+        self.sectorSize = sectorSize
         self.encryptsData = encryptsData
         slotA = Self.boot.upperBound..<(Self.boot.upperBound + slotSize)
         slotB = slotA.upperBound..<(slotA.upperBound + slotSize)

@@ -33,23 +33,21 @@ public struct DiskWriter: Sendable {
     ///
     /// - Parameters:
     ///   - userData: The content's user data, with that of the site merged over it.
+    ///   - isMirrored: Whether the disk is a RAID of two, which GRUB has to know.
     ///   - scratch: A directory that only this user can read.
     ///   - progress: Receives what is being done, in words for anyone.
     /// - Throws: `corrupt` if the disk does not return what it should have been given.
     public func write(
-        userData: JSONValue, kernelArguments: String, scratch: String, progress: @Sendable (String) -> Void
+        userData: JSONValue, kernelArguments: String, isMirrored: Bool = false, scratch: String,
+        progress: @Sendable (String) -> Void
     ) async throws {
-        let bootArea = try content.bootArea.setting(kernelArguments: kernelArguments)
+        let bootArea = try bootArea().setting(kernelArguments: kernelArguments, isMirrored: isMirrored)
         progress("preparing the disk")
-        try await withDevice { device in
-            try await device.write(DiskState.unfinishedMarker, at: 0)
-            // Nothing may take the disk for what it was: neither a RAID by its end, nor GRUB by a system in slot B.
-            let zeros = [UInt8].zeros(Int(DiskLayout.mebibyte))
-            let ends = [layout.diskSize, layout.slotB.upperBound].map { $0 - DiskLayout.mebibyte }
-            for offset in ends + [layout.slotB.lowerBound] { try await device.write(zeros, at: offset) }
-        }
+        // GRUB must not find an earlier OS image in slot B.
+        let slotB = [layout.slotB.upperBound - DiskLayout.mebibyte, layout.slotB.lowerBound]
+        try await Self.erase(path, size: layout.diskSize, alsoAt: slotB, devices: devices)
         try await makeDataPartition(content.dataFiles(userData: userData), scratch: scratch)
-        try await withDevice { device in
+        try await Self.withDevice(path, of: devices) { device in
             let rest = Array(bootArea.bytes.dropFirst(DiskLayout.sectorSize))
             try await device.write(rest, at: Int64(DiskLayout.sectorSize))
             try await forEachChunk("copying the OS image", progress) { offset, count in
@@ -62,13 +60,33 @@ public struct DiskWriter: Sendable {
         }
     }
 
+    /// Marks a disk as unfinished. Nothing then takes it for what it was, not even a RAID by the disk's end.
+    ///
+    /// - Parameter offsets: Further places at which to clear 1 MiB.
+    public static func erase(
+        _ path: String, size: Int64, alsoAt offsets: [Int64] = [], devices: any DeviceStore
+    ) async throws {
+        try await withDevice(path, of: devices) { device in
+            try await device.write(DiskState.unfinishedMarker, at: 0)
+            let zeros = [UInt8].zeros(Int(DiskLayout.mebibyte))
+            for offset in [size - DiskLayout.mebibyte] + offsets { try await device.write(zeros, at: offset) }
+        }
+    }
+
+    private func bootArea() throws -> BootArea {
+        guard let area = content.bootAreas[layout.sectorSize] else {
+            throw EffectError(.invalid, "there is no boot loader for sectors of \(layout.sectorSize) bytes")
+        }
+        return area
+    }
+
     /// Completes the disk. Whatever was mounted from it since `write` has to be unmounted.
     public func commit(random: any RandomSource) async throws {
         let table = PartitionTable(layout, random: random)
-        try await withDevice { device in
+        try await Self.withDevice(path, of: devices) { device in
             // These writes also flush whatever other programs have written.
             for (offset, bytes) in table.copies { try await device.write(bytes, at: offset) }
-            try await device.write(table.protectiveMBR(code: content.bootArea.code), at: 0)
+            try await device.write(table.protectiveMBR(code: bootArea().code), at: 0)
         }
     }
 
@@ -120,7 +138,9 @@ public struct DiskWriter: Sendable {
         guard result.isSuccess else { throw EffectError(.ioError, "\(program) failed: \(result.failureReason)") }
     }
 
-    private func withDevice(_ body: (any BlockDevice) async throws -> Void) async throws {
+    private static func withDevice(
+        _ path: String, of devices: any DeviceStore, _ body: (any BlockDevice) async throws -> Void
+    ) async throws {
         let device = try await devices.open(path, for: .writing)
         do {
             try await body(device)

@@ -9,18 +9,19 @@ struct PartitionTable: Sendable {
     /// The last two bytes of an MBR.
     static let bootSignature: [UInt8] = [0x55, 0xAA]
 
-    private static let sector = Int64(DiskLayout.sectorSize)
     private static let entrySize = 128
-    private static let entrySectors: Int64 = 32
+    private static let tableSize = 16 << 10
     private static let efiType = "c12a7328-f81f-11d2-ba4b-00a0c93ec93b"
     private static let linuxType = "0fc63daf-8483-4772-8e79-3d69d8477de4"
     private static let biosBootType = "21686148-6449-6e6f-744e-656564454649"
 
+    private let sector: Int64
     private let lastSector: Int64
     private let diskID: [UInt8]
     private let entries: [UInt8]
 
     init(_ layout: DiskLayout, random: any RandomSource) {
+        let sector = Int64(layout.sectorSize)
         // GRUB's script knows the partitions by their numbers. The one for a BIOS is last, though first on the disk.
         let partitions = [
             ("CORBEL_BOOT", Self.efiType, DiskLayout.boot), ("CORBEL_A", Self.linuxType, layout.slotA),
@@ -28,24 +29,27 @@ struct PartitionTable: Sendable {
             ("", Self.biosBootType, DiskLayout.biosLoader),
         ]
         let entries = partitions.flatMap { name, type, range -> [UInt8] in
-            let (first, last) = (range.lowerBound / Self.sector, range.upperBound / Self.sector - 1)
+            let (first, last) = (range.lowerBound / sector, range.upperBound / sector - 1)
             let fields: [[UInt8]] = [
                 Self.guid(type), Self.guid(random.uuid()), first.littleEndianBytes, last.littleEndianBytes,
                 UInt64.zero.littleEndianBytes, Self.encoded(name: name),
             ]
             return Array(fields.joined()).padded(to: Self.entrySize)
         }
-        self.entries = entries.padded(to: Int(Self.entrySectors * Self.sector))
-        lastSector = layout.diskSize / Self.sector - 1
+        self.entries = entries.padded(to: Self.tableSize)
+        self.sector = sector
+        lastSector = layout.diskSize / sector - 1
         diskID = Self.guid(random.uuid())
     }
 
+    private var entrySectors: Int64 { Int64(Self.tableSize) / sector }
+
     /// The two copies of the table, each with its offset on the disk.
     var copies: [(offset: Int64, bytes: [UInt8])] {
-        let backup = lastSector - Self.entrySectors
+        let backup = lastSector - entrySectors
         return [
-            (backup * Self.sector, entries + header(at: lastSector, other: 1, entriesAt: backup)),
-            (Self.sector, header(at: 1, other: lastSector, entriesAt: 2) + entries),
+            (backup * sector, entries + header(at: lastSector, other: 1, entriesAt: backup)),
+            (sector, header(at: 1, other: lastSector, entriesAt: 2) + entries),
         ]
     }
 
@@ -61,13 +65,15 @@ struct PartitionTable: Sendable {
 
     /// Whether the first bytes of a disk have a table with a data partition.
     static func hasDataPartition(_ start: [UInt8]) -> Bool {
-        let name = 2 * DiskLayout.sectorSize + 3 * entrySize + 56
-        return start.dropFirst(510).starts(with: bootSignature + Array("EFI PART".utf8))
-            && start.dropFirst(name).starts(with: encoded(name: dataName + "\0"))
+        start.dropFirst(510).starts(with: bootSignature)
+            && [DiskLayout.sectorSize, DiskLayout.largeSectorSize].contains { sector in
+                start.dropFirst(sector).starts(with: "EFI PART".utf8)
+                    && start.dropFirst(2 * sector + 3 * entrySize + 56).starts(with: encoded(name: dataName + "\0"))
+            }
     }
 
     private func header(at own: Int64, other: Int64, entriesAt: Int64) -> [UInt8] {
-        let usable = (DiskLayout.biosLoader.lowerBound / Self.sector, lastSector - Self.entrySectors - 1)
+        let usable = (DiskLayout.biosLoader.lowerBound / sector, lastSector - entrySectors - 1)
         let (revision, size): (UInt32, UInt32) = (0x1_0000, 92)
         let fields: [[UInt8]] = [
             Array("EFI PART".utf8), revision.littleEndianBytes, size.littleEndianBytes, UInt64.zero.littleEndianBytes,
@@ -77,7 +83,7 @@ struct PartitionTable: Sendable {
         ]
         var header = Array(fields.joined())
         header.replaceSubrange(16..<20, with: Self.crc32(header).littleEndianBytes)
-        return header.padded(to: DiskLayout.sectorSize)
+        return header.padded(to: Int(sector))
     }
 
     private static func encoded(name: String) -> [UInt8] { name.utf16.flatMap(\.littleEndianBytes) }

@@ -23,8 +23,12 @@ public struct Installer: Sendable {
         let content: DiskContent
         let userData: JSONValue
         let host: HostUserData
-        let disk: MachineDisk
+        let disks: [MachineDisk]
+        let mirror: DiskMirror?
         let layout: DiskLayout
+
+        /// The device that is written.
+        var path: String { mirror == nil ? disks[0].path : DiskMirror.path }
     }
 
     private static let scratch = "/run/corbel-install"
@@ -68,7 +72,9 @@ public struct Installer: Sendable {
             announce("CORBEL IS ALREADY INSTALLED on this machine.", Self.instruction(for: .wait))
             return .wait
         }
-        announce("Installing on \(planned.disk.path). This takes a few minutes. Please do not switch the machine off.")
+        announce("Installing on:")
+        MachineDisk.table(of: planned.disks).forEach(say)
+        announce("This takes a few minutes. Please do not switch the machine off.")
         do {
             try await install(planned)
         } catch {
@@ -94,18 +100,29 @@ public struct Installer: Sendable {
         let userData = try volume?.merged(over: content.userData) ?? content.userData
         if let volume { say("Using the site's settings from \(volume.device).") }
         let host = try HostUserData(userData)
-        switch DiskChoice(among: try await disks(without: volume?.device), options: host.install) {
+        let search = DiskSearch(devices: devices, commands: commands, time: time, say: say)
+        let found = try await search.choose(host.install, hasUEFI: try await hasUEFI(), without: volume?.device)
+        switch found.choice {
         case .alreadyInstalled: return nil
-        case .refuse(let reason): throw Refusal(description: reason)
-        case .install(let disk):
-            try await checkHardware(with: disk, policy: host.install.minimumHardware)
+        case .refuse(let reason), .missing(let reason):
+            let table = found.disks.isEmpty ? [] : ["The disks of this machine:"] + MachineDisk.table(of: found.disks)
+            throw Refusal(description: ([reason] + table).joined(separator: "\n"))
+        case .install(let disks):
+            try await checkHardware(with: disks[0], policy: host.install.minimumHardware)
             try await checkSecureBoot(for: host, content: content)
+            let mirror = host.install.isMirrored ? DiskMirror(disks: disks, devices: devices, commands: commands) : nil
+            if mirror != nil, (try? await commands.run(Command("mdadm", ["--version"]))) == nil {
+                throw Refusal(description: "install.mirror needs the package mdadm in the installer's OS image.")
+            }
             let layout = try DiskLayout(
-                diskSize: disk.size, slotSize: host.install.slotSize, imageSize: content.system.byteCount,
+                diskSize: mirror?.size ?? disks[0].size, sectorSize: disks[0].sectorSize,
+                slotSize: host.install.slotSize, imageSize: content.system.byteCount,
                 encryptsData: host.install.encryptsData)
-            return Plan(content: content, userData: userData, host: host, disk: disk, layout: layout)
+            return Plan(content: content, userData: userData, host: host, disks: disks, mirror: mirror, layout: layout)
         }
     }
+
+    private func hasUEFI() async throws -> Bool { try await files.exists("/sys/firmware/efi") }
 
     /// Returns what the installer carries, with the settings that its download has added.
     private func content() async throws -> DiskContent {
@@ -119,23 +136,6 @@ public struct Installer: Sendable {
             content.trustedKeys[try SignatureVerifier(pem: PEM(text: text)).keyID] = text
         }
         return content
-    }
-
-    private func disks(without volume: String?) async throws -> [MachineDisk] {
-        let listing = try JSONValue(parsing: try await commands.output(of: "lsblk", MachineDisk.lsblkArguments))
-        var disks = MachineDisk.list(listing, without: volume)
-        // A disk that cannot be read may have data.
-        for index in disks.indices { disks[index].state = (try? await state(of: disks[index].path)) ?? .used }
-        return disks
-    }
-
-    private func state(of path: String) async throws -> DiskState {
-        let device = try await devices.open(path, for: .reading)
-        let start = try? await device.read(at: 0, count: DiskState.inspectedBytes)
-        await device.close()
-        // Only status 2 means that nothing was found.
-        let probe = try await commands.run(Command("blkid", ["--probe", path]))
-        return start.map { DiskState(start: $0, hasSignature: probe.termination != .exited(2)) } ?? .used
     }
 
     private func checkHardware(with disk: MachineDisk, policy: InstallOptions.HardwarePolicy) async throws {
@@ -166,16 +166,18 @@ public struct Installer: Sendable {
     private func install(_ plan: Plan) async throws {
         try await files.makeDirectory(Self.scratch, mode: 0o700)
         try await stages.run(.beforeInstall, userData: plan.userData)
+        try await plan.mirror?.create()
         let writer = DiskWriter(
-            path: plan.disk.path, layout: plan.layout, content: plan.content, files: files, devices: devices,
+            path: plan.path, layout: plan.layout, content: plan.content, files: files, devices: devices,
             commands: commands)
         try await writer.write(
-            userData: plan.userData, kernelArguments: plan.host.install.kernelArguments, scratch: Self.scratch
+            userData: plan.userData, kernelArguments: plan.host.install.kernelArguments,
+            isMirrored: plan.mirror != nil, scratch: Self.scratch
         ) { say("  \($0)") }
 
         // The kernel does not know the partitions before the disk is committed.
         let data = [
-            "-t", "ext4", "-o", Self.loopOptions(plan.layout.firstData), plan.disk.path, FirstBoot.dataDirectory,
+            "-t", "ext4", "-o", Self.loopOptions(plan.layout.firstData), plan.path, FirstBoot.dataDirectory,
         ]
         try await commands.output(of: "mount", data)
         let bundle = "\(medium)/\(DiskContent.bundleFile)"
@@ -193,6 +195,20 @@ public struct Installer: Sendable {
         try await commands.output(of: "sync", [])
         try await commands.output(of: "umount", [FirstBoot.dataDirectory])
         try await writer.commit(random: random)
+        // The disks are complete, and the kernel also stops the array when the machine restarts.
+        try? await plan.mirror?.stop()
+        if try await hasUEFI() { await addBootEntry(for: plan.disks[0]) }
+    }
+
+    /// The disks of a mirror have the same partition IDs, so one entry starts either.
+    private func addBootEntry(for disk: MachineDisk) async {
+        do {
+            try await commands.output(of: "/usr/lib/corbel/boot-loader", ["register", disk.path])
+        } catch {
+            announce(
+                "WARNING: The firmware has no boot entry for Corbel: \(error)",
+                "If the machine does not start, move this disk to the top of the firmware's boot order.")
+        }
     }
 
     /// Runs `after-install-chroot` in slot A, with the directories that it has when it boots.
@@ -202,7 +218,7 @@ public struct Installer: Sendable {
         let root = "\(Self.scratch)/slot"
         try await files.makeDirectory(root, mode: 0o700)
         let script = #"mount -t squashfs -o "ro,$1" "$2" "$3" && exec "$3/usr/lib/corbel/stages" enter "$4""#
-        let words = [Self.loopOptions(plan.layout.slotA), plan.disk.path, root, stage.rawValue]
+        let words = [Self.loopOptions(plan.layout.slotA), plan.path, root, stage.rawValue]
         var command = Command("unshare", ["--mount", "sh", "-c", script, "sh"] + words, timeout: .seconds(3600))
         command.environment["CORBEL_NEXT_SLOT"] = Slot.a.rawValue
         let result = try await commands.run(command)

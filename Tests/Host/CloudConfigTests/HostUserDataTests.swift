@@ -52,7 +52,7 @@ struct HostUserDataTests {
         #expect([registration.token, registration.project, registration.prefix] == ["abc", "shops", "till"])
         #expect(registration.labels == ["floor": "2"] && registration.idPaths == ["/sys/class/dmi/id/board_serial"])
         #expect(data.cloudConfig == ["hostname": "x", "users": [["name": "ada"]]])
-        #expect(data.install.device == "/dev/vda" && data.warnings.isEmpty)
+        #expect(data.install.devices == ["/dev/vda"] && data.warnings.isEmpty)
     }
 
     @Test(

@@ -12,7 +12,7 @@ struct InstallOptionsTests {
             "device": "/dev/nvme0n1", "erase": true, "minimumHardware": "refuse", "system": ["size": 4096],
             "grub_options": ["extra_cmdline": " fips=1\n selinux=0"], "reboot": false, "poweroff": true,
         ])
-        #expect(options.device == "/dev/nvme0n1" && options.erases && options.minimumHardware == .refuse)
+        #expect(options.devices == ["/dev/nvme0n1"] && options.erases && options.minimumHardware == .refuse)
         #expect(options.slotSize == 4 << 30 && options.kernelArguments == "fips=1 selinux=0")
         #expect(options.ending == .poweroff && options.warnings.isEmpty)
         #expect(try load(["device": "auto", "reboot": true]) == InstallOptions())
@@ -45,7 +45,12 @@ struct InstallOptionsTests {
     @Test(
         "An invalid key is named",
         arguments: [
-            (#"{"devise": "auto"}"#, "install.devise"), (#"{"device": "/dev/disk/by-id/x"}"#, "install.device"),
+            (#"{"devise": "auto"}"#, "install.devise"), (#"{"device": "/dev/disk/by-label/x"}"#, "install.device"),
+            (#"{"device": "/dev/disk/by-id/x-part1"}"#, "install.device"),
+            (#"{"device": ["/dev/sda", "/dev/sdb"]}"#, "install.mirror"),
+            (#"{"device": "/dev/sda", "diskSelector": {"type": "ssd"}}"#, "install.diskSelector"),
+            (#"{"diskSelector": {}}"#, "install.diskSelector"),
+            (#"{"diskSelector": {"size": 480}}"#, "diskSelector.size"),
             (#"{"extra-partitions": [{}]}"#, "install.extra-partitions"), (#"{"system": {"size": 1}}"#, "system.size"),
             (#"{"reboot": true, "poweroff": true}"#, "install.poweroff"),
             (#"{"encrypted_partitions": ["CORBEL_A"]}"#, "install.encrypted_partitions"),
@@ -56,6 +61,20 @@ struct InstallOptionsTests {
     func errors(text: String, field: String) {
         let error = #expect(throws: StatusError.self) { try load(JSONValue(parsing: text)) }
         #expect(error?.message.contains(field) == true)
+    }
+
+    @Test("A site's network and its choice of disks replace those of the installer, in either form")
+    func alternatives() throws {
+        let installer: JSONValue = [
+            "install": ["device": "/dev/sda"], "corbel": ["site": ["interfaces": [["name": "e0"]]]],
+        ]
+        let site: JSONValue = [
+            "install": ["diskSelector": ["type": "nvme"]], "corbel": ["site": ["network": ["ethernets": ["e1": [:]]]]],
+        ]
+        for (upper, lower) in [(site, installer), (installer, site)] {
+            let (merged, own) = (try HostUserData(HostUserData.merging(upper, over: lower)), try HostUserData(upper))
+            #expect(merged.install == own.install && merged.site == own.site)
+        }
     }
 
     @Test("bind_mounts adds the paths that a host would not keep anyway")

@@ -11,36 +11,93 @@ import Testing
 
 @Suite("Installing a host")
 struct InstallTests {
-    private static func disk(_ name: String, _ state: DiskState, isBuiltIn: Bool = true) -> MachineDisk {
-        MachineDisk(path: "/dev/\(name)", size: 128_000_000_000, state: state, isBuiltIn: isBuiltIn)
+    private static func disk(
+        _ name: String, _ state: DiskState, isBuiltIn: Bool = true, gigabytes: Int64 = 128, sectorSize: Int = 512
+    ) -> MachineDisk {
+        MachineDisk(
+            path: "/dev/\(name)", size: gigabytes * 1_000_000_000 + 7, state: state, isBuiltIn: isBuiltIn,
+            sectorSize: sectorSize, labels: [.serial: "S-\(name)", .model: "Disk \(gigabytes) Pro"],
+            links: ["/dev/disk/by-path/\(name)"])
     }
 
-    private static let choices: [([MachineDisk], JSONValue, String)] = [
-        ([disk("sda", .used), disk("sdb", .empty), disk("sdc", .empty, isBuiltIn: false)], [:], "on /dev/sdb"),
-        ([disk("sda", .unfinished)], [:], "on /dev/sda"),
-        ([disk("sda", .used)], [:], "may not delete"),
-        ([disk("sda", .used)], ["device": "/dev/sda"], "may not delete"),
-        ([disk("sda", .used)], ["erase": true], "on /dev/sda"),
-        ([disk("sda", .used), disk("sdb", .empty)], ["erase": true], "on /dev/sdb"),
-        ([disk("sda", .used), disk("sdb", .empty)], ["erase": true, "device": "/dev/sda"], "on /dev/sda"),
-        ([disk("sda", .used), disk("sdb", .used)], ["erase": true], "cannot choose"),
-        ([disk("sda", .empty), disk("sdb", .empty)], [:], "cannot choose"),
-        ([disk("sda", .installed), disk("sdb", .empty)], ["erase": true, "device": "/dev/sdb"], "already installed"),
-        ([disk("sda", .empty)], ["device": "/dev/vda"], "It has: /dev/sda"),
-        ([disk("sda", .empty, isBuiltIn: false)], [:], "No built-in disk"),
-        ([disk("sda", .empty)], ["system": ["size": 65_536]], "at least 208 GB"),
-        ([MachineDisk(path: "/dev/sda", size: 1 << 40, state: .empty, sectorSize: 4096)], [:], "sectors of 4096"),
+    private static let server = [
+        disk("sda", .empty, gigabytes: 3840), disk("sdb", .used, gigabytes: 3840),
+        disk("sdc", .empty, isBuiltIn: false),
+        disk("nvme0n1", .used, gigabytes: 480), disk("nvme1n1", .empty, gigabytes: 480),
     ]
 
-    @Test("A disk with data is chosen only if it may be erased and cannot be the wrong one", arguments: choices)
-    func choice(disks: [MachineDisk], install: JSONValue, expected: String) throws {
+    private static let choices: [([MachineDisk], String, String)] = [
+        ([disk("sda", .empty), disk("sdb", .empty, isBuiltIn: false)], "{}", "on /dev/sda"),
+        ([disk("sda", .unfinished)], "{}", "on /dev/sda"),
+        ([disk("sda", .used)], #"{"device": "/dev/sda"}"#, "may not delete"),
+        ([disk("sda", .used)], #"{"erase": true}"#, "on /dev/sda"),
+        ([disk("sda", .used), disk("sdb", .empty)], "{}", "cannot choose"),
+        ([disk("sda", .used), disk("sdb", .empty)], #"{"erase": true}"#, "cannot choose"),
+        ([disk("sda", .installed), disk("sdb", .empty)], #"{"device": "/dev/sdb"}"#, "already installed"),
+        ([disk("sda", .empty)], #"{"device": "/dev/vda"}"#, "missing: This machine has no disk /dev/vda"),
+        ([disk("sda", .empty, isBuiltIn: false)], "{}", "missing: No built-in disk"),
+        ([disk("sda", .empty)], #"{"system": {"size": 65536}}"#, "at least 208 GB"),
+        ([disk("sda", .empty, sectorSize: 4096)], "{}", "on /dev/sda"),
+        ([disk("sda", .empty, sectorSize: 520)], "{}", "sectors of 520"),
+        ([disk("sda", .empty), disk("nvme0n1", .empty)], #"{"device": "/dev/nvme0n1"}"#, "on /dev/nvme0n1"),
+        (server, #"{"device": "/dev/sda", "erase": true}"#, "can swap their names"),
+        (server, #"{"device": "/dev/disk/by-path/sda"}"#, "on /dev/sda"),
+        (server, #"{"diskSelector": {"serial": "s-NVME1n1"}}"#, "on /dev/nvme1n1"),
+        (server, #"{"diskSelector": {"serial": "S-sdc"}}"#, "on /dev/sdc"),
+        (server, #"{"diskSelector": {"size": "128GB"}}"#, "missing: No disk matches"),
+        (server, #"{"diskSelector": {"wwid": "*"}}"#, "missing: No disk matches"),
+        (server, #"{"diskSelector": {"size": "<= 480GB"}}"#, "cannot choose among /dev/nvme0n1, /dev/nvme1n1"),
+        (server, #"{"diskSelector": {"size": "> 3.84TB"}}"#, "missing"),
+        (server, #"{"diskSelector": {"model": "disk*48*pro", "serial": "*1n1"}}"#, "on /dev/nvme1n1"),
+        (server, #"{"diskSelector": {"type": "nvme"}, "mirror": true}"#, "There is data on /dev/nvme0n1"),
+        (server, #"{"diskSelector": {"type": "nvme"}, "mirror": true, "erase": true}"#, "on /dev/nvme0n1 /dev/nvme1n1"),
+        (server, #"{"diskSelector": {"serial": "S-sda"}, "mirror": true}"#, "missing: install.mirror needs two"),
+        ([disk("sda", .empty), disk("sdb", .empty)], #"{"mirror": true}"#, "on /dev/sda /dev/sdb"),
+        ([disk("sda", .empty), disk("sdb", .empty, sectorSize: 4096)], #"{"mirror": true}"#, "same sector size"),
+    ]
+
+    @Test("Disks are chosen only if they cannot be the wrong ones, and may be erased", arguments: choices)
+    func choice(disks: [MachineDisk], install: String, expected: String) throws {
+        let options = try HostUserData(["install": JSONValue(parsing: install)]).install
         let outcome =
-            switch DiskChoice(among: disks, options: try HostUserData(["install": install]).install) {
-            case .install(let disk): "on \(disk.path)"
+            switch DiskChoice(among: disks, options: options, hasUEFI: true) {
+            case .install(let chosen): "on \(chosen.map(\.path).joined(separator: " "))"
             case .alreadyInstalled: "already installed"
+            case .missing(let reason): "missing: \(reason)"
             case .refuse(let reason): "refused: \(reason)"
             }
         #expect(expected.hasPrefix("on ") ? outcome == expected : outcome.contains(expected))
+    }
+
+    @Test("The paths to a SAN's disk are one disk, but SATA disks with the same labels are not", arguments: [1, 2])
+    func paths(count: Int) {
+        let entries = ["/dev/sda", "/dev/sdb"].map { name -> JSONValue in
+            ["name": .string(name), "type": "disk", "size": 9, "wwn": "0x5000", "tran": count == 1 ? "fc" : "sata"]
+        }
+        #expect(MachineDisk.list(["blockdevices": .array(entries)], without: nil).count == count)
+    }
+
+    private static let addresses: [([String], String?, String?)] = [
+        ([], "10.0.1.2", "fd01::2"), (["10.0.0.0/24"], "10.0.0.2", nil),
+        (["10.0.0.2", "fd01::/64"], "10.0.0.2", "fd01::2"),
+        (["fd01::3"], "fd01::3", "10.0.1.2"), (["10.9.0.0/16"], nil, nil),
+    ]
+
+    @Test("nodeAddresses chooses the node's addresses, and otherwise the default route does", arguments: addresses)
+    func nodeAddresses(chosen: [String], first: String?, second: String?) throws {
+        let interfaces = try JSONValue(
+            parsing: """
+                [{"ifname": "a", "addr_info": [{"scope": "global", "local": "10.0.0.2"},
+                                               {"scope": "link", "local": "fe80::1"}]},
+                 {"ifname": "b", "addr_info": [{"scope": "global", "local": "10.0.1.2"},
+                                               {"scope": "global", "local": "fd01::1", "temporary": true},
+                                               {"scope": "global", "local": "fd01::3"},
+                                               {"scope": "global", "local": "fd01::2"}]}]
+                """)
+        let site = SiteProperties(json: ["nodeAddresses": JSONValue(chosen)])
+        let addresses = HostAddresses(interfaces: interfaces.arrayValue ?? [], site: site)
+        let found = addresses.first(route: ["dev": "b"])?.address.ip
+        #expect(found?.description == first && found.flatMap(addresses.second)?.description == second)
     }
 
     @Test("Neither the installer's medium nor the site's is among the disks")
@@ -144,7 +201,8 @@ struct InstallTests {
         ])
         let userData = Array("#cloud-config\n{\"corbel\": {\"name\": \"given\"}}".utf8)
         let outputs = [
-            "up": #"[{"addr_info": [{"family": "inet", "scope": "global", "local": "10.0.0.2"}]}]"#,
+            "up": #"[{"ifname": "a", "addr_info": [{"scope": "global", "local": "10.0.0.2"}]}]"#,
+            "default": #"[{"dev": "a"}]"#,
             "info-get guestinfo.userdata": Base64.encode(userData) + "\n",
         ]
         let commands = RecordedCommands {

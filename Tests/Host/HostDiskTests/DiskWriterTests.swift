@@ -25,7 +25,7 @@ private final class ObservedDevices: DeviceStore {
             // Only a write of one sector is atomic.
             #expect(offset >= 512 || bytes.count == 512)
             try await real.write(bytes, at: offset)
-            let state = DiskState(start: try await real.read(at: 0, count: 4096), hasSignature: true)
+            let state = DiskState(start: try await real.read(at: 0, count: 16384), hasSignature: true)
             owner.states.withLock { $0.append(state) }
         }
     }
@@ -41,7 +41,9 @@ private final class ObservedDevices: DeviceStore {
 struct DiskWriterTests {
     private static let system = [UInt8](repeating: 7, count: 5000)
 
-    private static func install(_ image: [UInt8], in scratch: String, on devices: ObservedDevices) async throws {
+    private static func install(
+        _ image: [UInt8], in scratch: String, on devices: ObservedDevices, sectorSize: Int = 512
+    ) async throws {
         let (files, commands) = (LinuxFiles(), SubprocessRunner())
         try await files.writeDurably("\(scratch)/system", image, mode: 0o600)
         _ = try await commands.run(Command("truncate", ["--size", "2G", "\(scratch)/disk"]))
@@ -50,19 +52,23 @@ struct DiskWriterTests {
         let content = DiskContent(
             systemPath: "\(scratch)/system",
             system: SlotImage(version: "1", digest: SHA256Digest.prefixed(of: system), byteCount: 5000),
-            bootArea: bootArea, trustedKeys: [:], userData: [:])
+            bootAreas: [sectorSize: bootArea], trustedKeys: [:], userData: [:])
         let writer = DiskWriter(
-            path: "\(scratch)/disk", layout: try DiskLayout(diskSize: 2 << 30, slotSize: 16 << 20, imageSize: 5000),
+            path: "\(scratch)/disk",
+            layout: try DiskLayout(diskSize: 2 << 30, sectorSize: sectorSize, slotSize: 16 << 20, imageSize: 5000),
             content: content, files: files, devices: devices, commands: commands)
         try await writer.write(userData: [:], kernelArguments: "", scratch: scratch) { _ in }
         try await writer.commit(random: SystemRandom())
     }
 
-    @Test("A disk is unfinished from the first write on, and installed only with the last")
-    func order() async throws {
+    @Test("A disk is unfinished from the first write on, and installed only with the last", arguments: [512, 4096])
+    func order(sectorSize: Int) async throws {
         try await ScratchDirectory.with { scratch in
             let devices = ObservedDevices()
-            try await Self.install(Self.system, in: scratch, on: devices)
+            try await Self.install(Self.system, in: scratch, on: devices, sectorSize: sectorSize)
+            let list = Command("fdisk", ["--list", "--sector-size", "\(sectorSize)", "\(scratch)/disk"])
+            let table = try await SubprocessRunner().run(list)
+            #expect(String(repairing: table.output).contains("272M EFI System") && table.errorOutput.isEmpty)
             let states = devices.states.withLock { $0 }
             #expect(Set(states.dropLast()) == [.unfinished] && states.last == .installed)
         }

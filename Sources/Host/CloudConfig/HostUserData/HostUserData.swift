@@ -87,8 +87,10 @@ public struct HostUserData: Sendable {
     }
 
     /// Returns the document of a site laid over that of the installer. Objects are merged key by key. The steps of a
-    /// stage are appended to the installer's; any other value replaces the installer's.
+    /// stage are appended to the installer's; any other value replaces the installer's. So do a network and a choice of
+    /// disks, in either of their forms.
     public static func merging(_ site: JSONValue, over installer: JSONValue) -> JSONValue {
+        let installer = withoutAlternatives(to: site, installer)
         var result = installer
         // Corbel's keys take precedence within a document, but the installer's must not hide the site's Palette keys.
         if let own = installer["corbel"] { result["corbel"] = merged(PaletteKeys(site).corbel, over: own) }
@@ -96,6 +98,20 @@ public struct HostUserData: Sendable {
         for (stage, steps) in site["stages"]?.objectValue ?? [:] {
             guard let first = installer["stages", stage]?.arrayValue, let second = steps.arrayValue else { continue }
             result["stages", stage] = .array(first + second)
+        }
+        return result
+    }
+
+    /// Returns the installer's document without its network, or its choice of disks, if the site has one of its own.
+    private static func withoutAlternatives(to site: JSONValue, _ installer: JSONValue) -> JSONValue {
+        var (result, upper) = (installer, site)
+        upper["corbel"] = merged(site["corbel"] ?? [:], over: PaletteKeys(site).corbel)
+        let groups = [
+            SiteProperties.linkKeys.map { ["corbel", "site", $0] } + [["stylus", "site", "network", "interfaces"]],
+            [["install", "device"], ["install", "diskSelector"]],
+        ]
+        for paths in groups where paths.contains(where: { upper[path: $0]?.isNull == false }) {
+            for path in paths where result[path: path] != nil { result[path: path] = nil }
         }
         return result
     }

@@ -12,8 +12,12 @@ public struct InstallOptions: Sendable, Hashable {
         case warn, refuse
     }
 
-    /// The disk to install on, such as `/dev/sda`; `nil` for the only empty one.
-    public var device: String?
+    /// The disks to install on, such as `/dev/sda` or links in `/dev/disk`: none, one, or the two of a mirror.
+    public var devices: [String] = []
+    /// Describes those disks in place of ``devices``. Without either, the machine must have no other built-in disks.
+    public var diskSelector: DiskSelector?
+    /// Whether two disks are kept identical, so that the host runs and boots with either.
+    public var isMirrored = false
     /// Whether a disk that contains data may be erased.
     public var erases = false
     public var minimumHardware = HardwarePolicy.warn
@@ -31,7 +35,7 @@ public struct InstallOptions: Sendable, Hashable {
 
     private static let keys = [
         "device", "erase", "minimumHardware", "system", "grub_options", "reboot", "poweroff", "encrypted_partitions",
-        "bind_mounts",
+        "bind_mounts", "diskSelector", "mirror",
     ]
     /// The name of the data partition, and those of the partitions of Kairos whose content it has.
     private static let dataPartitions = ["CORBEL_DATA", "COS_OEM", "COS_PERSISTENT"]
@@ -103,12 +107,9 @@ public struct InstallOptions: Sendable, Hashable {
     }
 
     private mutating func readDisk(_ install: FieldReader, _ errors: inout [FieldError]) {
-        if let path = install.text("device", &errors), path != "auto" {
-            device = path
-            if !path.hasPrefix("/dev/") || path.split(separator: "/").count != 2 {
-                errors.append(.invalid("install.device", .string(path), "must be auto, or a disk such as /dev/sda"))
-            }
-        }
+        isMirrored = install.flag("mirror", &errors) ?? false
+        diskSelector = install.child("diskSelector").map { DiskSelector($0, &errors) }
+        if let device = install.child("device"), device.json != "auto" { readDevices(device, &errors) }
         erases = install.flag("erase", &errors) ?? false
         for name in install.texts("encrypted_partitions", &errors) {
             encryptsData = true
@@ -118,6 +119,23 @@ public struct InstallOptions: Sendable, Hashable {
         if let system = install.child("system") {
             system.rejectUnknownKeys(["size"], &errors)
             if let size = system.integer("size", 16...65_536, &errors) { slotSize = Int64(size) << 20 }
+        }
+    }
+
+    private mutating func readDevices(_ device: FieldReader, _ errors: inout [FieldError]) {
+        for entry in device.json.arrayValue == nil ? [device] : device.items(&errors) {
+            guard let path = entry.text(&errors) else { continue }
+            devices.append(path)
+            if path.wholeMatch(of: /\/dev\/(disk\/by-(id|path)\/)?[^\/\s]+/) == nil || path.contains(/-part[0-9]+$/) {
+                let detail =
+                    "must be auto, a whole disk in /dev/disk/by-path or /dev/disk/by-id, or one such as /dev/sda"
+                errors.append(.invalid(entry.path, entry.json, detail))
+            }
+        }
+        if diskSelector != nil {
+            errors.append(.forbidden(device.path, "set either this or install.diskSelector"))
+        } else if devices.count != (isMirrored ? 2 : 1) || Set(devices).count < devices.count {
+            errors.append(.invalid(device.path, device.json, "must be one disk, or with install.mirror a list of two"))
         }
     }
 
@@ -134,8 +152,9 @@ public struct InstallOptions: Sendable, Hashable {
         if !isPlain || kernelArguments.count > 1024 {
             errors.append(.invalid(field, .string(text), "must be up to 1024 ASCII characters, without quotes or \\"))
         }
-        if words.contains(where: { word in ["root=", "init=", "corbel."].contains { word.hasPrefix($0) } }) {
-            errors.append(.invalid(field, .string(text), "must not set root, init or corbel.*, which start the host"))
+        if words.contains(where: { word in ["root=", "init=", "rdinit=", "corbel."].contains { word.hasPrefix($0) } }) {
+            errors.append(
+                .invalid(field, .string(text), "must not set root, init, rdinit or corbel.*, which start the host"))
         }
     }
 }

@@ -8,18 +8,19 @@ extension BootArea {
 
     private static let grubDirectory = "/usr/lib/grub"
     /// What GRUB's script needs, and what a system's own `start.cfg` may use.
-    private static let modules = [
+    static let modules = [
         "part_gpt", "fat", "ext2", "squash4", "gzio", "xzio", "zstd", "normal", "configfile", "loadenv", "test", "true",
         "regexp", "echo", "linux", "boot", "probe", "sleep", "reboot", "halt", "ls", "cat", "minicmd",
     ]
 
     /// Builds GRUB for UEFI, and on x86-64 for BIOS, from the files of this machine, and the EFI system partition.
+    /// Returns an area for each size of sectors.
     ///
     /// - Parameter signedLoader: The GRUB for Secure Boot, which is then the only one that starts the disk.
     static func build(
         for architecture: Architecture, in scratch: String, tools: RequiredTools, files: any FileStore,
         signedLoader: [UInt8]? = nil
-    ) async throws -> BootArea {
+    ) async throws -> [Int: BootArea] {
         let isARM = architecture == .arm64
         func grub(for target: String, with module: String) async throws -> [UInt8] {
             guard try await files.exists("\(grubDirectory)/\(target)/kernel.img") else {
@@ -43,21 +44,32 @@ extension BootArea {
             content.append(("EFI/BOOT/\(loader).EFI", try await grub(for: target, with: "all_video")))
         }
 
-        let partition = "\(scratch)/boot.fat"
-        let kibibytes = "\(DiskLayout.boot.count / 1024)"
-        try await tools.run("mkfs.vfat", ["-C", "-F", "32", "-s", "8", "-n", "CORBEL", partition, kibibytes])
-        // To mtools, `@@` in a path starts an offset.
-        func mtools(_ program: String, _ arguments: [String], input: [UInt8] = []) async throws {
-            try await tools.run(
-                Command(program, ["-i", "boot.fat"] + arguments, workingDirectory: scratch, input: input))
+        func fileSystem(sectorSize: Int) async throws -> [UInt8] {
+            // To mtools, `@@` in a path starts an offset, so the name is relative.
+            let (name, kibibytes) = ("boot-\(sectorSize).fat", "\(DiskLayout.boot.count / 1024)")
+            let geometry = ["-S", "\(sectorSize)", "-s", "\(4096 / sectorSize)"]
+            var steps = [
+                Command("mkfs.vfat", ["-C", "-F", "32", "-n", "CORBEL"] + geometry + [name, kibibytes]),
+                Command("mmd", ["-i", name, "::/EFI", "::/EFI/BOOT", "::/corbel"]),
+            ]
+            steps += content.map { Command("mcopy", ["-i", name, "-", "::/\($0.path)"], input: $0.bytes) }
+            for var step in steps {
+                step.workingDirectory = scratch
+                try await tools.run(step)
+            }
+            return try await files.read("\(scratch)/\(name)", at: 0, count: fileSystemPrefix)
         }
-        try await mtools("mmd", ["::/EFI", "::/EFI/BOOT", "::/corbel"])
-        for (path, bytes) in content { try await mtools("mcopy", ["-", "::/\(path)"], input: bytes) }
-        let fileSystem = try await files.read(partition, at: 0, count: fileSystemPrefix)
-        if isARM { return BootArea(fileSystem: fileSystem) }
-        let core = try await grub(for: "i386-pc", with: "biosdisk")
-        return try BootArea(
-            firstSector: try await files.read("\(grubDirectory)/i386-pc/boot.img", limit: DiskLayout.sectorSize),
-            core: core, fileSystem: fileSystem)
+
+        let (small, large) = (DiskLayout.sectorSize, DiskLayout.largeSectorSize)
+        var areas = [large: BootArea(fileSystem: try await fileSystem(sectorSize: large))]
+        let usual = try await fileSystem(sectorSize: small)
+        if isARM {
+            areas[small] = BootArea(fileSystem: usual)
+        } else {
+            let core = try await grub(for: "i386-pc", with: "biosdisk")
+            let firstSector = try await files.read("\(grubDirectory)/i386-pc/boot.img", limit: small)
+            areas[small] = try BootArea(firstSector: firstSector, core: core, fileSystem: usual)
+        }
+        return areas
     }
 }

@@ -59,6 +59,9 @@ public struct MediaBuilder: Sendable {
     public func writeDisk(for host: Host, size: Int64, format: DiskFormat, to output: String) async throws {
         try await tools.check(BootArea.programs + ["mke2fs", "debugfs"] + (format == .qcow2 ? ["qemu-img"] : []))
         let options = try HostUserData(host.userData).install
+        if options.isMirrored {
+            throw EffectError(.invalid, "install.mirror: a file is one disk. Remove the key, or use `corbel image iso`")
+        }
         try await produce(output) { scratch, file in
             let content = try await content(of: host, slotSize: options.slotSize, scratch: scratch)
             let layout = try DiskLayout(
@@ -168,7 +171,7 @@ public struct MediaBuilder: Sendable {
         return DiskContent(
             systemPath: host.system,
             system: SlotImage(version: image.header.version, digest: hash.prefixed, byteCount: image.size),
-            bootArea: try await BootArea.build(
+            bootAreas: try await BootArea.build(
                 for: architecture, in: scratch, tools: tools, files: files, signedLoader: loader),
             trustedKeys: keys, userData: host.userData, hasSecureBoot: loader != nil)
     }

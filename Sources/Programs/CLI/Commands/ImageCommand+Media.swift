@@ -87,7 +87,7 @@ extension ImageCommand {
             commandName: "iso", abstract: "Write an installer for any number of machines.",
             discussion: """
                 The ISO boots with BIOS and UEFI, as a CD or written to a USB stick. It installs its OS image on the \
-                machine's only empty disk. The host then registers, and downloads what its profile names.
+                machine's only disk. The host then registers, and downloads what its profile names.
 
                   corbel image iso --os-image base.img --user-data hub.yaml --out installer.iso
 

@@ -91,7 +91,7 @@ struct RegistrationPage: Page {
         let text =
             "Turn off Secure Boot unless the installer is signed for it, attach the ISO as a CD or write it to a "
             + "USB stick, and boot from it. The installer writes to "
-            + "the only empty disk. A machine without a token then shows its name, a pairing code and a QR code: scan "
+            + "the only disk. A machine without a token then shows its name, a pairing code and a QR code: scan "
             + "that with a phone, or register the machine by its ID."
         guard mayAdd else { return .paragraph(text) }
         let register = HTML.button("Register by ID", link: ConsolePath.registration("by-id", in: project), icon: .host)
