@@ -11,7 +11,8 @@ let settings: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
     // One compiler process for each module takes 40 % less time; see `docs/decisions/whole-module-builds.md`.
     .unsafeFlags(
-        ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"], .when(configuration: .debug)),
+        ["-whole-module-optimization", "-no-emit-module-separately-wmo", "-num-threads", "2", "-disable-batch-mode"],
+        .when(configuration: .debug)),
 ]
 
 // Tests and the simulator run the deciding code thousands of times. Optimised in debug builds too, it takes a tenth
@@ -296,8 +297,9 @@ let package = Package(
                 .embedInCode("Assets/watchdog.conf"),
                 .embedInCode("Assets/encrypted-data"), .embedInCode("Assets/initrd.sh"),
                 .embedInCode("Assets/signed-grub.cfg"), .embedInCode("Assets/signed-system"),
-                .embedInCode("Assets/start-signed"), .embedInCode("Assets/persistent-paths"),
-                .embedInCode("Assets/resolved.conf"),
+                .embedInCode("Assets/start-slot"), .embedInCode("Assets/persistent-paths"),
+                .embedInCode("Assets/resolved.conf"), .embedInCode("Assets/mirror"), .embedInCode("Assets/boot-loader"),
+                .embedInCode("Assets/corbel-boot-loader.service"),
             ]),
         module(
             "Host/LocalHubs",

@@ -21,6 +21,10 @@ enum SystemFiles {
         // The asset cannot be named `init`, which is not an identifier.
         SystemFile("/usr/lib/corbel/init", PackageResources.init_sh, mode: 0o755),
         SystemFile("/usr/lib/corbel/start-system", PackageResources.start_system, mode: 0o755),
+        SystemFile("/usr/lib/corbel/start-slot", PackageResources.initrd_sh + PackageResources.start_slot, mode: 0o755),
+        SystemFile("/usr/lib/corbel/boot-loader", PackageResources.boot_loader, mode: 0o755),
+        SystemFile("/usr/lib/corbel/mirror", PackageResources.mirror, mode: 0o755),
+        SystemFile("/usr/lib/systemd/system/corbel-boot-loader.service", PackageResources.corbel_boot_loader_service),
         SystemFile("/usr/lib/corbel/stages", PackageResources.stages, mode: 0o755),
         SystemFile("/usr/lib/corbel/persistent-paths", PackageResources.persistent_paths, mode: 0o755),
         SystemFile("/usr/lib/corbel/restart-if-stuck", PackageResources.restart_if_stuck, mode: 0o755),

@@ -25,7 +25,10 @@ is_signed() { grep -q ' corbel\.signed=' /proc/cmdline; }
 disk=${system%/*}
 partition() { for file in "$disk"/*/uevent; do if grep -qx "PARTNAME=$1" "$file"; then sed -n 's|^DEVNAME=|/dev/|p' "$file"; fi; done; }
 mkdir -p /run/udev/rules.d
-echo "SUBSYSTEM==\"block\", KERNEL==\"${disk##*/}*\", OPTIONS+=\"link_priority=100\"" > /run/udev/rules.d/90-corbel.rules
+# Nor may another disk have the links in the meantime. udev's own rules give the partitions of a mirror none.
+printf 'SUBSYSTEM=="block", ENV{PARTNAME}=="CORBEL_*", %s\n' \
+    "DEVPATH==\"${disk#/sys}/*\", SYMLINK+=\"disk/by-partlabel/\$env{PARTNAME}\", OPTIONS+=\"link_priority=100\"" \
+    "DEVPATH!=\"${disk#/sys}/*\", SYMLINK=\"corbel-unused/%k\"" > /run/udev/rules.d/90-corbel.rules
 
 data=/run/corbel-data
 data_device=$(partition CORBEL_DATA)
@@ -43,7 +46,8 @@ copies=$(disk=/sys/class/block; blkid --cache-file /dev/null --output device --m
 disks=$(for copy in $copies; do
     grep -s '^naa\.' "/sys/class/block/${copy##*/}/../device/wwid" || echo "$copy"
 done | sort -u)
-if [ "$(echo "$disks" | wc -l)" -gt 1 ]; then
+# A disk that has dropped out of a mirror is a copy too, but the RAID knows that it is the older one.
+if [ ! -d "$disk/md" ] && [ "$(echo "$disks" | wc -l)" -gt 1 ]; then
     warn "this machine has a disk and its copy. Switch it off, remove the one with the older date, and start it:"
     for copy in $copies; do
         warn "$copy, last used on $(dumpe2fs -h "$copy" 2> /dev/null | sed -n 's/^Last write time: *//p')"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The builder puts this before start-installer and start-signed, which run in an initrd without udev.
+# The builder puts this before start-installer and start-slot, which run in an initrd without udev.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 mount_kernel_files() {

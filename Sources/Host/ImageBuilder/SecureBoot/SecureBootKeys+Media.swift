@@ -16,15 +16,21 @@ extension SecureBootKeys {
     static let refusingScript = Array(
         "echo 'Corbel: this disk needs UEFI with Secure Boot: turn that on in the firmware'\nsleep 60\nreboot\n".utf8)
 
-    /// Throws unless this machine can sign a boot loader with these keys, and that would start the system in `image`.
-    func checkForMedia(of image: String, scratch: String) async throws {
-        try await tools.check(["gpg", "gpg-agent", "sbsign", "tar", "unsquashfs"])
+    /// Throws unless this machine can sign a boot loader with these keys.
+    func checkForBootLoaders() async throws {
+        try await tools.check(["gpg", "gpg-agent", "grub-mkimage", "sbsign", "tar"])
         try await require(["system.asc", "db.key", "db.crt"])
         // Other versions leave the kernel's signature to shim or to the firmware, which do not know the system's key.
         let version = try await tools.run("grub-mkimage", ["--version"]).dropLast()
         guard version.split(separator: " ").contains(where: { $0.hasPrefix("2.06-13") }) else {
             throw EffectError(.invalid, "--secure-boot-keys: needs GRUB 2.06-13, not \(version): run this on Debian 12")
         }
+    }
+
+    /// Throws unless this machine can sign a boot loader with these keys, and that would start the system in `image`.
+    func checkForMedia(of image: String, scratch: String) async throws {
+        try await tools.check(["unsquashfs"])
+        try await checkForBootLoaders()
         let (tree, file) = ("\(scratch)/signed", "boot/kernel.env")
         do {
             try await tools.run("unsquashfs", ["-no-xattrs", "-dest", tree, image, file, "\(file).sig"])

@@ -1,13 +1,10 @@
 /// What a system has for Secure Boot, besides its signatures.
 enum SecureBootSetup {
     private static let initrdScripts = [
-        script("start-signed", PackageResources.initrd_sh + PackageResources.start_signed),
         script("start-installer", PackageResources.initrd_sh + PackageResources.start_installer),
         script("signed-system", PackageResources.signed_system),
     ]
-    private static let initrdPrograms = [
-        "blkid", "cat", "dd", "gpgv", "grep", "od", "switch_root", "tr", "veritysetup",
-    ]
+    private static let initrdPrograms = ["dd", "gpgv", "od", "tr", "veritysetup"]
 
     /// What the initrd needs: programs by their names, and other files by their paths.
     static var initrdFiles: [String] { initrdPrograms + initrdScripts.map(\.path) + [SecureBootKeys.publicKeyPath] }

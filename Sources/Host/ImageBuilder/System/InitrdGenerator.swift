@@ -16,25 +16,24 @@ enum InitrdGenerator: String, CaseIterable {
     static let modules: [String] =
         ["squashfs", "loop", "isofs", "sr_mod"] + (Architecture.local == .amd64 ? ["lpc_ich", "i2c_i801"] : [])
 
-    private static let hook = """
+    /// What an initrd needs to start a slot without its own init: programs by their names, and a script.
+    private static let slotFiles = ["blkid", "cat", "grep", "switch_root", "/usr/lib/corbel/start-slot"]
+
+    /// With `panic`, a signed initrd offers no shell even if the kernel has lost its arguments.
+    private static func hook(modules: [String], files: [String], isSigned: Bool) -> String {
+        """
         #!/bin/sh
         [ "$1" != prereqs ] || exit 0
         . /usr/share/initramfs-tools/hook-functions
         copy_modules_dir kernel/drivers/watchdog
         manual_add_modules \(modules.joined(separator: " "))
-
-        """
-
-    /// The rest of the hook in a system for Secure Boot. With `panic`, the initrd offers no shell even if the
-    /// kernel has lost its arguments.
-    private static let signedHook = """
-        echo panic=10 > "$DESTDIR/conf/conf.d/zz-corbel-signed"
-        manual_add_modules dm_verity
-        for file in \(SecureBootSetup.initrdFiles.joined(separator: " ")); do
+        \(isSigned ? #"echo panic=10 > "$DESTDIR/conf/conf.d/zz-corbel-signed""# : "")
+        for file in \(files.joined(separator: " ")); do
             copy_exec "$(command -v "$file" || echo "$file")" || exit
         done
 
         """
+    }
 
     static func find(in tree: RootTree) async throws -> InitrdGenerator? {
         for generator in allCases where try await tree.hasProgram(generator.rawValue) { return generator }
@@ -51,18 +50,21 @@ enum InitrdGenerator: String, CaseIterable {
             try await tree.remove("/boot/\(name)")
         }
         try await tree.makeDirectory("/var/tmp")
+        var (modules, files) = (Self.modules, Self.slotFiles)
+        if isSigned { (modules, files) = (modules + ["dm_verity"], files + SecureBootSetup.initrdFiles) }
+        // Debian's own script for mdadm calls rm, which an initrd without BusyBox lacks.
+        if try await tree.hasProgram("mdadm") { (modules, files) = (modules + ["raid1"], files + ["mdadm", "rm"]) }
         switch self {
         case .dracut:
-            let modules: [String] = Self.modules + (isSigned ? ["dm_verity"] : [])
             let drivers = (modules + ["=drivers/watchdog"]).joined(separator: " ")
-            let files: [String] = ["chroot"] + (isSigned ? SecureBootSetup.initrdFiles : [])
+            files.append("chroot")
             // Kairos' immucore would look for Kairos' partitions, and never mount the slot.
             try await tree.run([
                 "dracut", "--no-hostonly", "--no-hostonly-cmdline", "--reproducible", "--omit", "immucore",
                 "--install", files.joined(separator: " "), "--add-drivers", drivers, Self.path, kernel.release,
             ])
         case .initramfsTools:
-            let hook = Self.hook + (isSigned ? Self.signedHook : "")
+            let hook = Self.hook(modules: modules, files: files, isSigned: isSigned)
             try await tree.write(SystemFile("/etc/initramfs-tools/hooks/corbel", Array(hook.utf8), mode: 0o755))
             // The defaults may describe the disks and the swap space of this machine.
             try await tree.write("MODULES=most\nRESUME=none\n", to: "/etc/initramfs-tools/conf.d/zz-corbel")

@@ -72,7 +72,10 @@ public struct SystemBuilder: Sendable {
             let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)
             if writer.isFIPS { try await SystemHardening(tree: tree).restrictToFIPS(kernel: contents.boot?.kernel) }
             if let hub { try await setup.installHub(from: hub) }
-            if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
+            if let boot = contents.boot {
+                try await makeBootable(tree, kernel: boot.kernel, with: boot.generator)
+                try await addBootLoader(to: tree, scratch: scratch)
+            }
             try await secureBoot?.signBootFiles(in: tree)
             var inventory = try await ImageInventory(of: tree, kernel: contents.boot?.kernel) {
                 try await tree.run([$0] + $1)
@@ -90,6 +93,17 @@ public struct SystemBuilder: Sendable {
         for (name, _) in SystemSetup.hubPrograms where try await !writer.files.exists("\(directory)/\(name)") {
             throw EffectError(.invalid, "--hub: \(directory) has no \(name); it needs corbel, helm and etcd")
         }
+    }
+
+    private func addBootLoader(to tree: RootTree, scratch: String) async throws {
+        let update = BootLoaderUpdate(tree: tree)
+        var lacks = try await tree.hasProgram("efibootmgr") ? [] : ["the image has no efibootmgr"]
+        if let secureBoot {
+            if try await !update.addSigned(with: secureBoot, scratch: scratch) { lacks.append("there is no db.key") }
+        } else if try await !update.addUnsigned() {
+            lacks.append("the image has no GRUB for UEFI")
+        }
+        if !lacks.isEmpty { writer.progress("hosts will keep their boot loader: \(lacks.joined(separator: ", and "))") }
     }
 
     /// Creates the files that GRUB's script loads.

@@ -27,7 +27,7 @@ struct SystemRequirement: Sendable {
         Self(["grep"], apt: "grep"),
         Self(["find", "xargs"], apt: "findutils"),
         Self(["mount", "umount"], apt: "mount", zypper: "util-linux"),
-        Self(["blkid", "mountpoint", "runuser", "unshare"], apt: "util-linux"),
+        Self(["blkid", "mountpoint", "runuser", "switch_root", "unshare"], apt: "util-linux"),
         Self(["findmnt", "lsblk", "partx"], apt: "util-linux", zypper: "util-linux-systemd"),
         Self(["modprobe"], apt: "kmod"),
         Self(["debugfs", "dumpe2fs", "e2fsck", "mke2fs", "resize2fs"], apt: "e2fsprogs"),
@@ -62,7 +62,7 @@ struct SystemRequirement: Sendable {
         Self(["gpgv"], apt: "gpgv", zypper: "gpg2"),
         Self(["systemd-cryptenroll"], apt: "systemd", zypper: "udev"),
         Self(["tpm2_dictionarylockout", "tpm2_pcrevent"], apt: "tpm2-tools", zypper: "tpm2.0-tools"),
-        Self(["blkdiscard", "switch_root"], apt: "util-linux"),
+        Self(["blkdiscard"], apt: "util-linux"),
     ]
 
     /// What a system with its own kubelet needs.

@@ -91,6 +91,7 @@ struct SystemSetup {
     private func setUpUnits() async throws {
         var enabled = SystemFiles.enabledUnits
         if contents.hasContainerd { enabled += SystemFiles.containerUnits }
+        if contents.boot != nil { enabled.append("corbel-boot-loader.service") }
         // kubeadm starts kubelet once, and relies on the system to do so after a boot.
         if contents.hasKubernetes { enabled.append("kubelet.service") }
         // Images for containers mask some of them.
