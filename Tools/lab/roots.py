@@ -19,6 +19,8 @@ RECIPES = PROJECT / "packaging/recipes"
 TEST_RECIPES = {
     "lab": ("bookworm", "base|kubernetes|san"),
     "machines": ("bookworm", "base|machine|kernel|secure-boot"),
+    "server-12": ("bookworm", "base|machine|kernel|san"),
+    "server-13": ("trixie", "base|machine|kernel|san"),
 }
 # Documentation that nobody reads on a host.
 EXCLUDED = ["/usr/share/doc/*", "/usr/share/man/*", "/usr/share/locale/*", "/usr/share/info/*"]
@@ -42,7 +44,7 @@ def packages(recipe: str) -> list[str]:
     if recipe not in recipes:
         raise LabError(f"there is no Debian recipe {recipe!r}. Choose from: {', '.join(sorted(recipes))}")
     listed = (RECIPES / "debian-packages").read_text().replace("ARCH", ARCHITECTURE)
-    return re.findall(rf"^([^#\s]+) +(?:{recipes[recipe][1]})$", listed, re.MULTILINE)
+    return re.findall(rf"^([^#\s]+) +(?:{recipes[recipe][1]})(?:-{ARCHITECTURE})?$", listed, re.MULTILINE)
 
 
 def _recipes() -> dict[str, tuple[str, str]]:

@@ -7,6 +7,8 @@ RUN zypper --non-interactive install --no-recommends \
         containerd containerd-ctr runc cni-plugins iptables nftables conntrack-tools ethtool socat bind-utils \
         open-iscsi nvme-cli cryptsetup device-mapper lvm2 mdadm multipath-tools nfs-client nfs-kernel-server parted \
         thin-provisioning-tools xfsprogs gawk kernel-default-devel gcc make \
+        kernel-firmware-bnx2 kernel-firmware-network kernel-firmware-qlogic kernel-firmware-realtek \
+        $([ "$(uname -m)" != x86_64 ] || echo ucode-amd ucode-intel) efibootmgr \
         kernel-default dracut openssh-server qrencode sudo tar timezone zstd \
     && zypper clean --all \
     && systemctl enable sshd
