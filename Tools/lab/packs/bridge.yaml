@@ -5,7 +5,7 @@ metadata:
 spec:
   name: bridge
   displayName: Bridge network
-  description: A Linux bridge on every host, with routes to those of the others. IPv4 only, without masquerading.
+  description: A Linux bridge on every host, with routes to those of the others. Without masquerading.
   version: 1.0.0
   layer: cni
   images:
@@ -59,11 +59,12 @@ spec:
                         "https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT/api/v1/nodes?$1"
             }
 
-            # Prints the type, name, pod CIDR and address of each event.
+            # Prints the type and the name of each event, and for each pod CIDR a line with the address of its family.
             summarize() {
-                jq --unbuffered --raw-output '.type as $type | .object | select(.spec.podCIDR) |
-                    (.status.addresses[]? | select(.type == "InternalIP").address) as $address |
-                    "\($type) \(.metadata.name) \(.spec.podCIDR) \($address)"'
+                jq --unbuffered --raw-output '.type as $type | .object | .metadata.name as $name |
+                    (.spec.podCIDRs // [] | join(",")) as $all | .spec.podCIDRs[]? as $pods |
+                    .status.addresses[]? | select(.type == "InternalIP").address |
+                    select(contains(":") == ($pods | contains(":"))) | "\($type) \($name) \($pods) \(.) \($all)"'
             }
 
             # Prints all nodes, then the line LISTED, then changes for five minutes.
@@ -76,7 +77,8 @@ spec:
             }
 
             configure() {
-                jq --arg subnet "$1" '.plugins[0].ipam.ranges = [[{$subnet}]]' /bridge/network.json > $network.new &&
+                jq --arg all "$1" '.plugins[0].ipam.ranges = ($all | split(",") | map([{subnet: .}]))' \
+                    /bridge/network.json > $network.new &&
                     mv $network.new $network &&
                     # The readiness probe connects to this port.
                     httpd -p 127.0.0.1:9099 -h /bridge &&
@@ -84,10 +86,10 @@ spec:
             }
 
             apply() {
-                while read -r type name pods address; do
+                while read -r type name pods address all; do
                     case $type/$name in
                         LISTED/) listed=true ;;
-                        */"$NODE") own=$pods ;;
+                        */"$NODE") own=$all ;;
                         DELETED/*) ip route del "$pods" via "$address" ;;
                         *) ip route replace "$pods" via "$address" || continue ;;
                     esac
