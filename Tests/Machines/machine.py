@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import socket
 import subprocess
 import threading
@@ -51,6 +52,14 @@ class Machine:
         # Otherwise each boot gets a new process, which is faster.
         self.has_watchdog = False
         self.disks: list[Path] = []
+        # QEMU's devices for those disks that are not virtio disks. A multipath disk has two, and one that is not
+        # connected has none.
+        self.controllers: dict[Path, list[str]] = {}
+        # Further options of QEMU, such as a SCSI controller.
+        self.options: list[str] = []
+        # The sockets of a VDE switch. With one, the machine has a card at each of the ports 1 and 2, and the way to
+        # this machine is at port 3.
+        self.switch: Path | None = None
         # Receives the writes to the first disk.
         self.write_log: Path | None = None
         self.cds: list[Path] = []
@@ -132,6 +141,15 @@ class Machine:
         assert status[1] == b"0", f"`{command}` has failed:\n{output}"
         return output
 
+    def monitor(self, command: str):
+        """Runs a command of QEMU's monitor that prints nothing, such as one that pulls a cable."""
+        with socket.socket(socket.AF_UNIX) as port:
+            port.connect(f"\0{self._shell}-monitor")
+            request = {"execute": "human-monitor-command", "arguments": {"command-line": command}}
+            port.sendall((json.dumps({"execute": "qmp_capabilities"}) + json.dumps(request)).encode())
+            responses = (line for line in map(json.loads, port.makefile()) if "return" in line or "error" in line)
+            assert [next(responses), next(responses)] == [{"return": {}}, {"return": ""}], f"`{command}` has failed"
+
     def diagnose(self) -> str:
         """Saves the journal of a system that still responds, and returns the end of the console."""
         if self._is_on:
@@ -179,10 +197,11 @@ class Machine:
         words = f"""
             setpriv --pdeathsig KILL qemu-system-x86_64 -machine pc,graphics=off -accel tcg,tb-size=256 -cpu Nehalem
             -m 1024 -nodefaults -display none -smbios type=1,serial={self.serial_number} -device virtio-rng-pci
-            -netdev user,id=net,ipv6=off{forwards} -device virtio-net-pci,netdev=net,romfile= -serial stdio
+            -netdev user,id=net,ipv6=off{forwards} -serial stdio
+            -chardev socket,id=qmp,path={self._shell}-monitor,abstract=on,server=on,wait=off -mon qmp,mode=control
             -chardev socket,id=shell,path={self._shell},abstract=on,server=on,wait=off -serial chardev:shell
         """.split()
-        words += ["-rtc", f"base={self.clock}"]
+        words += ["-rtc", f"base={self.clock}", *self._cards(), *self.options]
         if self.cable:
             own, other = self.cable
             words += ["-netdev", f"socket,id=cable,localaddr=127.0.0.1:{own},udp=127.0.0.1:{other}",
@@ -190,13 +209,27 @@ class Machine:
         words += ["-device", "i6300esb"] if self.has_watchdog else ["-no-reboot"]
         if self.has_secure_boot:
             # This firmware protects its variables with System Management Mode, which needs q35.
-            words += ["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on",
-                      "-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / 'OVMF_CODE_4M.snakeoil.fd'}",
-                      "-drive", f"if=pflash,format=raw,snapshot=on,file={OVMF / 'OVMF_VARS_4M.snakeoil.fd'}"]
-        elif self.has_uefi:
-            words += ["-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / 'OVMF_CODE_4M.fd'}",
-                      "-drive", f"if=pflash,format=raw,snapshot=on,file={OVMF / 'OVMF_VARS_4M.fd'}"]
+            words += ["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]
+        if self.has_secure_boot or self.has_uefi:
+            suffix, variables = ".snakeoil.fd" if self.has_secure_boot else ".fd", self.directory / "variables.fd"
+            if not variables.exists():
+                shutil.copyfile(OVMF / f"OVMF_VARS_4M{suffix}", variables)
+            words += ["-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / f'OVMF_CODE_4M{suffix}'}",
+                      "-drive", f"if=pflash,format=raw,file={variables}"]
         return words + self._media() + self._disks()
+
+    def _cards(self) -> list[str]:
+        if not self.switch:
+            return ["-device", "virtio-net-pci,netdev=net,romfile="]
+        words = []
+        for port in [1, 2, 3]:
+            words += ["-netdev", f"vde,id=port{port},sock={self.switch},port={port}"]
+        for port in [1, 2]:
+            card = f"id=card{port},netdev=port{port},mac=00:00:5e:00:53:0{port},addr=1{port}"
+            words += ["-device", f"virtio-net-pci,romfile=,{card}"]
+        for end in ["net", "port3"]:
+            words += ["-netdev", f"hubport,id=to-{end},hubid=0,netdev={end}"]
+        return words
 
     def _media(self) -> list[str]:
         """The firmware tries the stick, or else the first CD, before the disk.
@@ -220,5 +253,7 @@ class Machine:
         for number, disk in enumerate(self.disks):
             device = block_device(disk, self.write_log if number == 0 else None) | {"node-name": f"disk{number}"}
             options = f"discard=off,write-zeroes=off,request-merging=off,bootindex={number + 1}"
-            words += ["-blockdev", json.dumps(device), "-device", f"virtio-blk-pci,drive=disk{number},{options}"]
+            words += ["-blockdev", json.dumps(device)]
+            for controller in self.controllers.get(disk, [f"virtio-blk-pci,{options}"]):
+                words += ["-device", f"{controller},drive=disk{number}"]
         return words

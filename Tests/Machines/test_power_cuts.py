@@ -2,9 +2,11 @@
 
 import bisect
 import contextlib
+import hashlib
 import itertools
 import os
 import random
+import subprocess
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -23,6 +25,7 @@ HISTORIES = {
     "install-and-upgrades": (histories.from_nothing, ["bios"], {"", "AAAA", "BBBA", "BBBB", "AAAB"}),
     "rollback": (histories.without_network, [], {"AAAA", "BBBA", "BBAA"}),
 }
+BOOT_PARTITION = range(1 << 20, 273 << 20)
 # For each history.
 CHECKS = 1000 // len(HISTORIES)
 BOOTS = int(os.environ.get("POWER_CUT_BOOTS") or 30) // len(HISTORIES)
@@ -123,3 +126,20 @@ def naming(cut: Cut, recording: Recording):
     except Exception as error:
         error.add_note(f"After {cut} in {recording.log}. The disk is replay.raw beside it.")
         raise
+
+
+def test_boot_loader_update(site):
+    """The first upgrade replaces the installer's GRUB. A cut after any write to its partition leaves a whole one."""
+    recording, chance, seen = site.once(histories.from_nothing, "uefi"), random.Random(), []
+    with replaying(recording) as disk:
+        for position, entry in enumerate(disk.entries, start=1):
+            if not entry or entry.offset not in BOOT_PARTITION:
+                continue
+            disk.advance(position)
+            for _ in range(3 if DiskCheck(disk).has_mbr() else 0):
+                cut = Cut(position, chance.getrandbits(32))
+                with disk.power_cut(cut.seed), naming(cut, recording):
+                    loader = subprocess.check_output(["mtype", "-i", f"{disk.path}@@1M", "::/EFI/BOOT/BOOTX64.EFI"])
+                    seen.append(hashlib.sha256(loader).hexdigest())
+    assert set(seen) == {seen[0], seen[-1]} and seen[0] != seen[-1]
+    site.summary.append(f"checked the boot loader after {len(seen)} power cuts")

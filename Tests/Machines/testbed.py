@@ -34,14 +34,17 @@ class Site:
     def __init__(self, directory: Path, machines: int):
         """`machines` is the number that may run at the same time."""
         self.directory = directory
-        self.images = images.images()
-        # The bytes of each slot.
-        self.slot_size = (self.images.file(images.SIGNED_FIRST).stat().st_size // MIB + 8) * MIB
+        self.images = images.Images()
         self.hub = Hub(str(CORBEL), directory, ["--tls-san", HUB_ADDRESS]).start()
         # Lines for the end of the report.
         self.summary: list[str] = []
         self._room = threading.Semaphore(machines)
         self._results: dict[tuple, Future] = {}
+
+    @property
+    def slot_size(self) -> int:
+        """The bytes of each slot, for the usual images."""
+        return (self.images.file(images.SIGNED_FIRST).stat().st_size // MIB + 8) * MIB
 
     def corbel(self, *words, **options) -> str:
         return run(CORBEL, *words, env=os.environ | {"CORBEL_KUBECONFIG": str(self.hub.kubeconfig)}, **options)
@@ -71,17 +74,30 @@ class Site:
 
     @contextlib.contextmanager
     def host(self, name: str, is_installed: bool = True, disk_size: int = DISK_SIZE,
-             is_second: bool = False) -> Iterator["Host"]:
-        """Provides a machine that is off, with its site's user data in a CD drive. Its disk is a clone, or empty."""
+             is_second: bool = False, user_data: dict | None = None) -> Iterator["Host"]:
+        """Provides a machine that is off, with its site's user data in a CD drive. Its disk is a clone, or empty.
+
+        `user_data` has further keys, and under `site` the site properties."""
         with self.machine(name, is_second) as machine, Link(self.hub.port) as link:
             base = self.disk() if is_installed else None
             machine.disks = [create_disk(machine.directory / "disk.qcow2", disk_size, base)]
             settings = {"url": f"https://{HUB_ADDRESS}:{link.port}", "token": self.corbel("token", "create").strip()}
-            user_data = machine.directory / "cidata.iso"
-            document = {"corbel": {"hub": settings, "site": {"ntpServers": [DEAD_TIME_SERVER]}}}
-            self.corbel("image", "user-data", "-", "--out", user_data, input=json.dumps(document))
-            machine.cds = [user_data]
-            yield Host(self, machine, link, user_data)
+            volume, document = machine.directory / "cidata.iso", dict(user_data or {})
+            document["corbel"] = {"hub": settings, "site": {"ntpServers": [DEAD_TIME_SERVER], **document.pop("site", {})}}
+            self.corbel("image", "user-data", "-", "--out", volume, input=json.dumps(document))
+            machine.cds = [volume]
+            yield Host(self, machine, link, volume)
+
+    def server_installer(self) -> Path:
+        """Returns an installer with the initiators of a SAN, and with slots that Debian 13 fits into."""
+        return self.once(Site._make_server_installer)
+
+    def _make_server_installer(self) -> Path:
+        size = self.images.file(images.DEBIAN_13).stat().st_size // MIB + 8
+        document = {"corbel": {"hub": {"ca": self.hub.ca.read_text()}}, "install": {"system": {"size": size}}}
+        self.corbel("image", "iso", "--os-image", self.images.file(images.DEBIAN_12), "--user-data", "-",
+                    "--out", self.directory / "server.iso", input=json.dumps(document))
+        return self.directory / "server.iso"
 
     def installer(self) -> Path:
         return self.once(Site._make_medium, "iso", "installer.iso")
