@@ -129,7 +129,8 @@ def _debian_archive() -> Path:
     packages = sorted({*roots.packages("debian-12"), *roots.packages("installer")})
 
     def build(directory: Path):
-        programs.download_debian("bookworm", packages, directory / "pool", dependencies=True)
+        programs.download_debian("bookworm", packages, directory / "pool", dependencies=True,
+                                 components="main non-free-firmware")
         # apt keeps a package under a name with %3a, and would decode that in a URL.
         for package in list(directory.glob("pool/*%*")):
             package.rename(package.with_name(package.name.replace("%", "_")))

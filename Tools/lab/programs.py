@@ -145,7 +145,8 @@ def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: boo
             run("dpkg-deb", "--extract", package, root)
 
 
-def download_debian(suite: str, packages: list[str], pool: Path, dependencies: bool, architecture: str = ARCHITECTURE):
+def download_debian(suite: str, packages: list[str], pool: Path, dependencies: bool, architecture: str = ARCHITECTURE,
+                    components: str = "main"):
     """Downloads packages of a Debian release into the new directory `pool`.
 
     apt verifies the signatures. It uses the machine's proxy settings, but has its own sources, lists and state."""
@@ -154,7 +155,7 @@ def download_debian(suite: str, packages: list[str], pool: Path, dependencies: b
         for name in ["lists/partial", "archives/partial", "empty"]:
             (state / name).mkdir(parents=True)
         (state / "status").touch()
-        (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {DEBIAN_ARCHIVE} {suite} main\n")
+        (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {DEBIAN_ARCHIVE} {suite} {components}\n")
         settings = {
             "Dir::State": state, "Dir::State::status": state / "status", "Dir::Cache": state,
             "Dir::Etc::SourceList": state / "sources.list", "Dir::Etc::SourceParts": state / "empty",
