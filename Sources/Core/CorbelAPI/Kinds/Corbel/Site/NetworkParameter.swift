@@ -16,6 +16,9 @@ public struct NetworkParameter: Sendable {
         self.setting = setting
         self.unit = unit
         self.modes = modes
+        var schema = schema
+        // User data is checked with this schema alone, without the bounds that every kind gets.
+        if schema.type == .integer || schema.type == .intOrString { schema.minimum = schema.minimum ?? 0 }
         self.schema = schema
     }
 
@@ -57,7 +60,8 @@ public struct NetworkParameter: Sendable {
             .string("When the bond returns to that port.", oneOf: ["always", "better", "failure"]), modes: withPrimary),
         Self(
             "fail-over-mac-policy", "FailOverMACPolicy",
-            .string("Which MAC addresses the ports have.", oneOf: ["none", "active", "follow"]), modes: [.activeBackup]),
+            .string("Which MAC addresses the ports have.", oneOf: ["none", "active", "follow"]),
+            modes: [.activeBackup]),
         Self(
             "gratuitous-arp", "GratuitousARP", .integer("How often a change of the port is announced.", 1...255),
             modes: [.activeBackup]),
@@ -65,7 +69,8 @@ public struct NetworkParameter: Sendable {
 
     static let ofBridges: [Self] = [
         Self(
-            "stp", "STP", .boolean("Whether to use the Spanning Tree Protocol. With `parameters`, the default is yes.")),
+            "stp", "STP",
+            .boolean("Whether to use the Spanning Tree Protocol. With `parameters`, the default is yes.")),
         Self("priority", "Priority", .integer("The bridge with the lowest priority is the tree's root.", 0...65535)),
         time("forward-delay", "ForwardDelaySec", unit: "s", "How long a port listens, and then learns, with STP."),
         time("hello-time", "HelloTimeSec", unit: "s", "The interval of STP's hello packets."),

@@ -1,4 +1,5 @@
-/// A network interface of a host: an element of `interfaces` in ``SiteProperties``, the short form of a ``SiteNetwork``.
+/// A network interface of a host: an element of `interfaces` in ``SiteProperties``, which is the short form of a
+/// ``SiteNetwork``.
 public struct SiteInterface: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>(
