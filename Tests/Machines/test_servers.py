@@ -63,7 +63,7 @@ def test_storage_server(site):
             ssh = ["ssh", "-F", "none", "-i", key, "-p", str(machine.ports[22]), "-o", "ConnectTimeout=20",
                    "-o", "StrictHostKeyChecking=accept-new", "-o", f"UserKnownHostsFile={machine.directory}/known",
                    "admin@127.0.0.1", "cat", "/etc/debian_version"]
-            return machine.wait("SSH works", lambda: subprocess.run(ssh, capture_output=True, text=True).stdout, every=3)
+            return machine.wait("SSH works", lambda: subprocess.run(ssh, capture_output=True).stdout.decode(), every=3)
 
         def expect_fault(what: str, has_it):
             machine.wait(what, lambda: has_it(host.get()["status"]["inventory"].get("hardware", {})), every=5)

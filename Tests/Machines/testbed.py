@@ -83,7 +83,8 @@ class Site:
             machine.disks = [create_disk(machine.directory / "disk.qcow2", disk_size, base)]
             settings = {"url": f"https://{HUB_ADDRESS}:{link.port}", "token": self.corbel("token", "create").strip()}
             volume, document = machine.directory / "cidata.iso", dict(user_data or {})
-            document["corbel"] = {"hub": settings, "site": {"ntpServers": [DEAD_TIME_SERVER], **document.pop("site", {})}}
+            properties = {"ntpServers": [DEAD_TIME_SERVER], **document.pop("site", {})}
+            document["corbel"] = {"hub": settings, "site": properties}
             self.corbel("image", "user-data", "-", "--out", volume, input=json.dumps(document))
             machine.cds = [volume]
             yield Host(self, machine, link, volume)
