@@ -151,6 +151,7 @@ struct EdgeClusterStatus {
         written.hostKeys = claimedHosts.reduce(into: [:]) { keys, host in
             if host.isApproved, !host.isRevoked { keys[host.name] = host.publicKeyDigest }
         }
+        written.bmcs = claimedHosts.reduce(into: [:]) { $0[$1.name] = $1.bmc }
         written.setWaits(waits, by: EdgeCluster.hubWaitAuthor, now: now)
         let new = Set(writtenUpdates.map(\.name))
         let all = updates.filter { !new.contains($0.name) } + writtenUpdates

@@ -1,3 +1,4 @@
+import APIMachinery
 import APIServer
 import CorbelAPI
 import ResourceClient
@@ -26,7 +27,7 @@ struct SecretReferenceAdmissionTests {
         _ = try await owner.create(Namespace(name: "default"), by: "test")
         _ = try await owner.create(cluster, by: "test")
         // This authorizer lets nobody read a Secret.
-        let plugin = SecretReferenceAdmission(authorizer: UnionAuthorizer([]))
+        let plugin = SecretReferenceAdmission(client: owner, authorizer: UnionAuthorizer([]))
         let client = APIServer.inMemory(plugins: [plugin], store: store).client(as: HubServer.systemUser)
         do {
             _ = try await client.amend(cluster.key, by: "test") { _ in ["spec": spec] }
@@ -34,5 +35,24 @@ struct SecretReferenceAdmissionTests {
         } catch let error as StatusError {
             #expect(error.reason == refusal, "\(error.message)")
         }
+    }
+
+    @Test("Only a user who may read the password of a management controller chooses where it is sent")
+    func managementController() async throws {
+        let store = MemoryStore()
+        let owner = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
+        var host = EdgeHost(namespace: "default", name: "till")
+        host.spec = ["bmc": ["address": "https://192.0.2.101", "credentialsFrom": ["name": "bmc"]]]
+        _ = try await owner.create(Namespace(name: "default"), by: "test")
+        _ = try await owner.create(host, by: "test")
+        let plugin = SecretReferenceAdmission(client: owner, authorizer: UnionAuthorizer([]))
+        let client = APIServer.inMemory(plugins: [plugin], store: store).client(as: HubServer.systemUser)
+        _ = try await client.amend(host.key, by: "test") { _ in ["spec": ["maintenance": true]] }
+        let change: JSONValue = ["spec": ["bmc": ["address": "https://203.0.113.9"]]]
+        let key = host.key
+        let error = await #expect(throws: StatusError.self) {
+            _ = try await client.patch(key, .merge, change, subresource: nil, WriteOptions(fieldManager: "test"))
+        }
+        #expect(error?.reason == .forbidden)
     }
 }

@@ -65,11 +65,13 @@ public struct MovedObjects: Sendable {
     var firstUID: String { cluster.assignedHub?.clusterUID ?? cluster.uid }
 
     private var sharedSecretNames: [String] {
-        let proxies: [String] = hosts.compactMap { $0.site.secretName }
+        let ofHosts: [String] = hosts.flatMap {
+            [$0.site.secretName, $0.bmc?.credentialsFrom?.name].compactMap(\.self)
+        }
         let buckets: [String] = snapshots.compactMap { $0.bucket?.credentialsFrom?.name }
         return Set(
             [
-                cluster.referencedSecretNames, cluster.siteSecretNames, proxies, buckets,
+                cluster.referencedSecretNames, cluster.siteSecretNames, ofHosts, buckets,
                 [ObjectName.snapshotKey(cluster.name)],
             ].joined()
         )

@@ -49,6 +49,10 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case instanceDown = "InstanceDown"
     /// A pool cannot grow for pods that are not scheduled.
     case autoscalingLimited = "AutoscalingLimited"
+    /// An unreachable host is being fenced, or may not be fenced yet.
+    case fencing = "Fencing"
+    /// A host's management controller has not switched its power.
+    case powerFailed = "PowerFailed"
 
     // MARK: Joining
 

@@ -27,7 +27,7 @@ enum HubAdmission {
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), BundleKeyAdmission(),
             EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
-            SecretReferenceAdmission(authorizer: access.authorizer),
+            SecretReferenceAdmission(client: client, authorizer: access.authorizer),
             HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),

@@ -34,7 +34,8 @@ struct WaitVerifier {
         .restoreBlocked, .preparingRestore, .restoringCluster,
         .notAcknowledged, .kubernetesDown, .repairing, .layerContentMissing, .hookRunning, .hookFailed,
         .volumeSnapshotNotReady, .approvalBlocked, .clustersUnhealthy, .soaking, .queryUnavailable, .imageQuarantined,
-        .providerFailed, .creatingInstance, .deletingInstance, .instanceDown, .autoscalingLimited,
+        .providerFailed, .creatingInstance, .deletingInstance, .instanceDown, .autoscalingLimited, .fencing,
+        .powerFailed,
     ]
 
     /// The reasons whose subject may be missing.

@@ -37,7 +37,8 @@ extension EdgeCluster {
     public var siteSecretNames: [String] {
         let bucket: String? = currentBackup.bucket?.credentialsFrom?.name
         let names: [String?] = [dnsKeySecretName, bucket, self.infrastructure?.credentialsFrom?.name]
-        return variableSecretNames + names.compactMap(\.self)
+        let ofBMCs: [String] = self.bmcs.values.compactMap { $0.credentialsFrom?.name }
+        return variableSecretNames + names.compactMap(\.self) + Set(ofBMCs).sorted()
     }
 
     /// All Secrets that the spec names.

@@ -46,6 +46,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let hostShell = Field<HostShellPolicy>(
             "spec.hostShell", "Whether users may open a root shell on the hosts through the hub. Off by default.",
             .omitEmpty, .immediate(because: "it only gives or removes access"))
+        public let fencing = Field<FencingPolicy>(
+            "spec.fencing", "Whether the site switches off dead hosts, and moves their pods. Off by default.",
+            .omitEmpty, .immediate(because: "it touches only hosts that are unreachable"))
         public let backup = Field<BackupPolicy>(
             "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty,
             .rolledOut)
@@ -132,6 +135,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.hostKeys",
             "The SHA-256 digest of the public key of each claimed host, unless it is revoked. The site issues a "
                 + "certificate for such a key once that from the hub has expired.", .omitEmpty, .hubToSite)
+        public let bmcs = Field<[String: ManagementController]>(
+            "status.bmcs", "`spec.bmc` of the claimed hosts, by their names.", .omitEmpty, .hubToSite)
         public let resetCompleted = Field<[String]>(
             "status.resetCompleted", "The hosts in `pendingReset` that have been reset.", .hostNames, .hubToSite)
 
@@ -170,6 +175,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let unavailableHosts = Field<[String]>(
             "status.unavailableHosts", "The members that count against the disruption budget of their pool.",
             .hostNames, .siteToHub)
+        public let fences = Field<[Fence]>(
+            "status.fences", "The hosts that are being fenced, or have not returned since.", .extensible,
+            .count(0...EdgeCluster.hostLimit), .omitEmpty, .siteToHub)
         public let datastoreLeader = Field<String?>(
             "status.datastoreLeader", "The host that runs the datastore's leader. Updates disrupt it last.", .siteToHub)
         public let certificates = Field<ExpiringCertificate?>(

@@ -16,6 +16,10 @@ public struct HostPool: NestedObject {
             "hosts", "The EdgeHosts that may be active, in order of preference.", .each(.dnsLabel), .set)
         public let spares = Field<[String]>(
             "spares", "The EdgeHosts that replace a failed one.", .each(.dnsLabel), .set, .omitEmpty)
+        public let witness = Field<String?>(
+            "witness",
+            "One of the control plane's `hosts` that only votes in etcd: it runs no API server and no workloads. It "
+                + "cannot be changed while that host is in the pool.", .dnsLabel)
         public let machineTemplate = Field<InstanceTemplate?>(
             "machineTemplate",
             "The machines that the provider of `spec.infrastructure` creates, instead of `hosts` and `spares`. A "

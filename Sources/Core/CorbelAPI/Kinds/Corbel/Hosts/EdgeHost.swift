@@ -29,6 +29,9 @@ public struct EdgeHost: TypedResource, JSONView {
         public let isRevoked = Field<Bool>(
             "spec.revoked", "Whether the host's certificates are refused.", default: false,
             .immediate(because: "it only gives or removes access"))
+        public let bmc = Field<ManagementController?>(
+            "spec.bmc", "The management controller, through which a neighbour switches the host on and off.",
+            .immediate(because: "it only gives or removes access"))
         public let site = Field<SiteProperties>(
             "spec.site",
             "The host's proxy, CAs, time servers, DNS and network. Each property replaces that of its cluster and "
@@ -164,6 +167,9 @@ public struct EdgeHost: TypedResource, JSONView {
         guard let system = self.system, let condition = condition(.upToDate) else { return nil }
         return "\(system.title) (\(condition.reason))"
     }
+
+    /// The annotation with the digest of an installer that the host may pull, to serve it to other machines.
+    public static let servedInstallerAnnotation = "corbel.dev/serves-installer"
 
     /// The prefix of the user names under which hosts authenticate with their certificates.
     public static let userPrefix = "corbel:host:"

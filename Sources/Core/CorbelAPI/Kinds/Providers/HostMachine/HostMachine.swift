@@ -55,6 +55,8 @@ public struct HostMachine: TypedResource, JSONView {
             "status.content", "What a control-plane host keeps for its site.", .extensible)
         public let updateHold = Field<UpdateHold?>(
             "status.updateHold", "The hold on updates that was set in the host's local UI.", .extensible)
+        public let isRebooting = Field<Bool>(
+            "status.rebooting", "Whether a user has asked for a reboot that has not ended yet.", .omitEmpty)
         public let epoch = Field<Int?>("status.epoch", "The highest epoch that the agent has seen.")
         public let leaseTransitions = Field<Int>(
             "status.leaseTransitions", "The highest number of lease transitions that the agent has seen in that epoch.")

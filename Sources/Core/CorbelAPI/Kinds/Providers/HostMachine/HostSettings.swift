@@ -8,6 +8,7 @@ public struct HostSettings: NestedObject {
         public let host = Field<String>("host", "The name of the host.")
         public let mode = Field<HostConfig.Mode?>("mode", "Whether the host initializes the cluster or joins it.")
         public let role = Field<HostPool.Role?>("role", "The role of the host.")
+        public let isWitness = Field<Bool>("witness", "Whether it runs only a member of etcd.", .omitEmpty)
         public let labels = Field<[String: String]>("labels", "The labels that the node registers with.")
         public let taints = Field<[JSONValue]?>("taints", "Its taints; if unset, those of the distribution.")
         public let isFIPS = Field<Bool>("fips", "Whether the kernel must be in FIPS mode.", .omitEmpty)
