@@ -15,7 +15,7 @@ public enum Reconcilers {
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
                 RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(), ClusterDNSReconciler(),
-                ImageFallbackReconciler(term: term),
+                ImageFallbackReconciler(term: term), FencingReconciler(),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }

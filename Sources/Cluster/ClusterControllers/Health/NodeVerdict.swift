@@ -61,7 +61,9 @@ struct NodeVerdict {
     /// Whether the host is a spare whose agent has not accepted its HostMachine, while another spare is free.
     private static func isUnresponsiveSpare(_ view: MachineView, in scope: ClusterScope) -> Bool {
         guard view.hostMachine?.isProvisioned != true, let membership = scope.membership(ofPoolWith: view.machine),
-            membership.pool.spares.contains(view.host)
+            membership.pool.spares.contains(view.host),
+            // A server that the site has just switched on may take longer.
+            scope.edgeCluster?.bmcs[view.host] == nil
         else { return false }
         return membership.freeSpare(for: view.host, in: scope) != nil
     }

@@ -21,6 +21,7 @@ extension AgentHost {
         case .forbidShells(false): try await effects.files.remove(record.path(of: .shellBan))
         case .reboot(let isForced):
             if !isForced { try await checkDowntime() }
+            await state.value.link?.announceReboot()
             state.change { $0.restart = .machine }
         case .reset(let isForced):
             if let report = await state.value.link?.report, report.booted != report.committed {

@@ -112,6 +112,7 @@ struct HostRequestHandler: Component {
         }
         try await effects.checkDowntime(of: configuration, link: machine)
         logger.notice("rebooting at a user's request")
+        await machine.announceReboot()
         try await effects.power.reboot()
     }
 }

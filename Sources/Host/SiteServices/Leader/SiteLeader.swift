@@ -48,9 +48,10 @@ public struct SiteLeader: Sendable {
     /// They do nothing on other than control-plane hosts.
     public var components: [any Component] { [Service("endpoint", holder.run), Service("leader election", campaign)] }
 
-    /// Takes part in the leader election if the host is a control-plane host and has not withdrawn.
+    /// Takes part in the leader election if the host has an API server and has not withdrawn.
     private func campaign() async throws {
-        guard let certificate = await currentCertificate(), let site = try? await access.administrator(),
+        guard await access.directory.hasAPIServer(), let certificate = await currentCertificate(),
+            let site = try? await access.administrator(),
             let withdrawal = leadership.enterElection(at: effects.time.uptime)
         else { return }
         defer { leadership.leaveElection() }
@@ -98,6 +99,9 @@ public struct SiteLeader: Sendable {
             hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
         var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
         link.isSuperseded = { $0.supersedes(hub.assignment, hostCA: registration.caBundle.text) }
+        let power = SitePower(
+            namespace: registration.namespace, site: site, time: effects.time, logger: logger,
+            makeClient: { try effects.httpClient($0) })
         let components: [any Component] = [
             publisher, policy, endpoint, LinkController(link: link, hub: hub, time: effects.time),
             SiteRolesController(site: site),
@@ -105,7 +109,7 @@ public struct SiteLeader: Sendable {
             AccessIssuerController(
                 namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),
             NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),
-            Service("provisioning") { try await provision(site) },
+            Service("provisioning") { try await provision(site) }, Service("power", power.run),
         ]
         try await runTogether([runner.run, { try await runtime.run(components) }])
     }

@@ -56,6 +56,7 @@ public actor MachineLink {
     /// `nil` until the host has looked.
     private var hardwareFaults: [String]?
     private var lastUpdateHold: UpdateHold?
+    private var isRebooting = false
     /// Whether reports are held back during a pivot: the objects that it moves must not change meanwhile.
     private(set) var isHeld = false
     /// The uptime at which the owner's `Retry-After` ends.
@@ -213,6 +214,12 @@ public actor MachineLink {
         changeContinuation.yield()
     }
 
+    /// Tells the site that the host is about to reboot at a user's request, so that the site does not fence it.
+    public func announceReboot() async {
+        isRebooting = true
+        await deliverIfPossible()
+    }
+
     /// Delivers accepted reports, one at a time, until it is cancelled. Call it once.
     public func deliverChanges() async { for await _ in changes { await deliverIfPossible() } }
 
@@ -261,6 +268,7 @@ public actor MachineLink {
         writeDatastore(into: &updated)
         updated.apiServer = apiServer
         updated.updateHold = updateHold
+        updated.isRebooting = isRebooting
         updated.stageFailure = stageFailure
         updated.failingComponents = failingComponents
         updated.reportAgentHealth(failingComponents, now: time.now)

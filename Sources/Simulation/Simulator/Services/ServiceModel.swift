@@ -40,6 +40,7 @@ struct ServiceRun {
         run.simulate(HubMembersModel.self)
         run.simulate(SnapshotModel.self)
         run.simulate(SiteTrialModel.self)
+        run.simulate(FencingModel.self)
         return SimulationResult(
             seed: seed, hash: run.trace.hash, trace: run.trace.lines, outcome: [], violations: run.violations,
             coverage: Coverage(), steps: run.steps, simulated: run.elapsed)
