@@ -16,4 +16,7 @@ public struct NodeLayout: Sendable, Hashable {
     public var adminKubeconfig: String
     /// The kubeconfig of the node's kubelet.
     public var nodeKubeconfig: String
+
+    /// Exists on a control-plane host that runs only a member of the datastore.
+    public var witnessMarker: String { marker + "/witness" }
 }

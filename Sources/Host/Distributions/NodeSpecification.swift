@@ -14,6 +14,8 @@ public struct NodeSpecification: Sendable, Hashable {
     /// In a dual-stack cluster, the node's address of the other IP family, if it has one.
     public var secondAddress: String?
     public var role: HostPool.Role
+    /// Whether this control-plane host runs only a member of the datastore.
+    public var isWitness = false
     /// The version without a leading `v`. The slot contains the binaries of this version.
     public var kubernetesVersion: String
     /// The name or address at which clients reach the API server.
@@ -81,6 +83,8 @@ public struct NodeSpecification: Sendable, Hashable {
         let problems = problems + more
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), nodeName, problems) }
     }
+
+    var runsAPIServer: Bool { role == .controlPlane && !isWitness }
 
     /// The value of kubelet's `--node-ip`.
     var nodeIP: String { address + (secondAddress.map { ",\($0)" } ?? "") }

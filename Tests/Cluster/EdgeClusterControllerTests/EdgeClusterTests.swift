@@ -181,6 +181,21 @@ import Testing
         #expect(problems.allSatisfy { $0.description.contains("the role of a pool cannot change") })
     }
 
+    @Test(
+        "A witness is one of three or five hosts, and a host keeps its role for as long as it is in the pool",
+        arguments: [
+            ("a b w", "w", true), ("a b x", "x", true), ("a b x", "", true), ("a b w", "", false),
+            ("a b w", "a", false), ("a b x", "a", false), ("a b w", "x", false),
+        ])
+    func validatesWitness(hosts: String, witness: String, isValid: Bool) {
+        let accepted = pool(["name": "m", "role": "control-plane", "hosts": ["a", "b", "w"], "witness": "w"])
+        var changed = accepted
+        changed.hosts = hosts.split(separator: " ").map(String.init)
+        changed.witness = witness.isEmpty ? nil : witness
+        let fields = PoolValidation.problems(of: [changed], accepted: [accepted]).map(\.field)
+        #expect(fields == (isValid ? [] : ["spec.pools[0].witness"]))
+    }
+
     @Test("All workers may move into a control plane, even if that is renamed")
     func movesIntoControlPlane() {
         let accepted = [

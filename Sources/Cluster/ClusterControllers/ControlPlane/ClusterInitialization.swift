@@ -59,15 +59,17 @@ struct ClusterInitialization {
 
     /// The hub has only one machine created.
     private var nextCandidate: String? {
-        membership.pool.isProvisioned && !candidates.isEmpty ? nil : membership.hosts.first(where: scope.isFree)
+        membership.pool.isProvisioned && !candidates.isEmpty ? nil : hosts.first(where: scope.isFree)
     }
+
+    /// The hosts that can start a cluster.
+    private var hosts: [String] { membership.hosts.filter { $0 != membership.pool.witness } }
 
     private var unwanted: MachineView? {
         candidates.first { !membership.hosts.contains($0.host) && !$0.machine.isDeleting }
     }
 
     private var choice: ControlPlanePlan.Step {
-        let hosts = membership.hosts
         if let unwanted { return .remove(unwanted.machine) }
         if let point = scope.edgeCluster?.pendingRestore { return restoring(from: point) }
         let inOrder = hosts.compactMap { host in candidates.first { $0.host == host } }

@@ -132,6 +132,7 @@ struct BootstrapContent {
         settings.host = host
         settings.mode = config.mode
         settings.role = config.role
+        settings.isWitness = pool?.witness == host
         settings.revision = config.revision
         settings.labels = pool?.labels ?? [:]
         settings.taints = taints(of: pool)

@@ -9,6 +9,7 @@ public enum PoolValidation {
         let each = pools.indices.flatMap { index in
             let field = "spec.pools[\(index)]"
             return problems(of: pools[index], at: field, among: pools, accepted: accepted)
+                + witnessProblems(of: pools[index], at: "\(field).witness", accepted: accepted)
                 + NodeLabels.problems(of: pools[index].labels, at: "\(field).labels")
         }
         return controlPlaneCount(pools) + each + duplicateHosts(pools) + renamed(pools, accepted: accepted)
@@ -43,6 +44,24 @@ public enum PoolValidation {
                 "must be another name: the pool \(former.name) has the role \(former.role.rawValue), and the role "
                     + "of a pool cannot change")
         }
+    }
+
+    private static func witnessProblems(of pool: HostPool, at field: String, accepted: [HostPool]) -> [FieldError] {
+        guard pool.role == .controlPlane else {
+            return pool.witness == nil ? [] : [.forbidden(field, "only the control plane can have a witness")]
+        }
+        let value = JSONValue.string(pool.witness ?? "")
+        if let witness = pool.witness, !pool.activeHosts.contains(witness) || pool.replicas < 3 {
+            return [.invalid(field, value, "must be one of the pool's active hosts, of which there are 3 or 5")]
+        }
+        guard let former = accepted.first(where: { $0.role == .controlPlane }), former.witness != pool.witness,
+            let changed = [former.witness, pool.witness].compactMap(\.self).first(where: {
+                former.activeHosts.contains($0) && pool.hosts.contains($0)
+            })
+        else { return [] }
+        let detail =
+            "must not change the role of \(changed), which is in the pool already; replace it with another host"
+        return [.invalid(field, value, detail)]
     }
 
     private static func controlPlaneCount(_ pools: [HostPool]) -> [FieldError] {

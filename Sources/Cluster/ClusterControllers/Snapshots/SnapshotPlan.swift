@@ -40,7 +40,9 @@ public struct SnapshotPlan: Sendable {
         }
         let known = deleted.union(snapshots.map(\.name))
         creations = wanted.filter { !known.contains($0.name) }
-        next = pending.last { !archives.contains($0.name) && Self.mayClaim($0, machine, now: now) }
+        // A snapshot that is not uploaded yet can be restored only on its host, and no cluster starts on a witness.
+        let isWitness = cluster.controlPlanePool?.witness == machine.hostName
+        next = pending.last { !isWitness && !archives.contains($0.name) && Self.mayClaim($0, machine, now: now) }
     }
 
     /// Returns the name of the snapshot of the current period; `nil` without a schedule.

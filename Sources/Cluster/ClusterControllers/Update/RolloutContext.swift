@@ -64,10 +64,11 @@ struct RolloutContext {
         let machines = scope.hostMachines.filter {
             !$0.isDeleting && $0.hasBootstrapped && !leaving.contains($0.name)
         }
+        let witness = scope.controlPlanePool?.witness
         let known = machines.map {
             PlannedHost(
                 name: $0.hostName, pool: $0.pool, role: $0.role,
-                isDatastoreLeader: $0.datastoreMember?.isLeader ?? false)
+                isDatastoreLeader: $0.datastoreMember?.isLeader ?? false, isWitness: $0.hostName == witness)
         }
         let byName = Dictionary(machines.map { ($0.hostName, $0) }, uniquingKeysWith: { first, _ in first })
         let positions = Dictionary(update.plan.hosts.enumerated().map { ($1.name, $0) }) { first, _ in first }

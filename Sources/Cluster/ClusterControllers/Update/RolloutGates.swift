@@ -140,7 +140,7 @@ struct RolloutGates {
             $0.machine.running?.kubernetesVersion
         }
         let problems: [FieldError]
-        if host.machine.role == .controlPlane {
+        if host.machine.role == .controlPlane, host.host != context.scope.controlPlanePool?.witness {
             let kubelets = others.filter { $0.machine.role == .worker }.compactMap {
                 $0.machine.running?.kubernetesVersion
             }

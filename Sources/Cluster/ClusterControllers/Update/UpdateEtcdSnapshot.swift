@@ -117,6 +117,7 @@ struct UpdateEtcdSnapshot {
 
     private func isHealthyMember(_ host: HostRollout) -> Bool {
         host.machine.role == .controlPlane && host.machine.datastoreMember?.isHealthy == true
+            && host.host != context.scope.controlPlanePool?.witness
     }
 
     /// Deletes the EtcdSnapshot, so that the next pass creates it for another host.

@@ -46,7 +46,7 @@ public enum RestoreValidation {
     }
 
     private static func problem(ofHostOf restore: ClusterRestore, in cluster: EdgeCluster) -> String? {
-        let active = cluster.controlPlanePool?.activeHosts ?? []
+        let active = (cluster.controlPlanePool?.activeHosts ?? []).filter { $0 != cluster.controlPlanePool?.witness }
         guard active.contains(restore.hostName) else {
             return "must be an active host of the control plane: \(active.joined(separator: ", "))"
         }

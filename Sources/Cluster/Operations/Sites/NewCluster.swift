@@ -12,6 +12,8 @@ public struct NewCluster: Sendable {
     public var template: String?
     /// The number of control-plane hosts; `nil` for three, or for one if there are fewer hosts.
     public var controlPlaneSize: Int?
+    /// One of the control-plane hosts, which only votes in etcd.
+    public var witness: String?
     /// The virtual IP or the DNS name of the API server.
     public var endpoint: String?
     /// `NAME` or `NAME:VERSION`; empty for the project's only profile that has an OS layer.
@@ -51,6 +53,9 @@ public struct NewCluster: Sendable {
             cluster.use(try await ProfileCatalog(in: project, of: client).onlyBaseProfile())
         }
         try await cluster.add(profiles: profiles, variables: variables, secrets: secrets, with: client)
+        if let witness, let index = cluster.pools.firstIndex(where: { $0.role == .controlPlane }) {
+            cluster.pools[index].witness = witness
+        }
         if !labels.isEmpty { cluster.labels.merge(labels) { $1 } }
         if let endpoint { cluster.json["spec", "network", "controlPlaneEndpoint", "host"] = .string(endpoint) }
         if let podCIDR { cluster.json["spec", "network", "podCIDR"] = .string(podCIDR) }

@@ -11,7 +11,7 @@ struct RestoreHosts {
     /// The cluster's pools after the replacements.
     let pools: [HostPool]
     private let hosts: [EdgeHost]
-    /// The active hosts of the control plane.
+    /// The active hosts of the control plane, without its witness.
     private let active: [String]
     /// Whether a provider creates the hosts of the control plane.
     private let isProvisioned: Bool
@@ -52,7 +52,7 @@ struct RestoreHosts {
         self.hosts = hosts
         var changed = cluster
         changed.pools = pools
-        active = changed.controlPlanePool?.activeHosts ?? []
+        active = (changed.controlPlanePool?.activeHosts ?? []).filter { $0 != changed.controlPlanePool?.witness }
         isProvisioned = cluster.controlPlanePool?.isProvisioned == true
         self.known = known
         reset = claimed.map(\.name).filter { !lost.contains($0) }.sorted()

@@ -91,11 +91,13 @@ extension HostPool {
 
     fileprivate mutating func remove(_ host: String) {
         if activeHosts.contains(host) { self.requestedReplicas = self.requestedReplicas.map { $0 - 1 } }
+        if self.witness == host { self.witness = nil }
         self.hosts.removeAll { $0 == host }
         self.spares.removeAll { $0 == host }
     }
 
     fileprivate mutating func replace(_ old: String, with new: String) {
+        if self.witness == old { self.witness = new }
         self.hosts = self.hosts.map { $0 == old ? new : $0 }
         self.spares = self.spares.filter { $0 != new }.map { $0 == old ? new : $0 }
     }

@@ -7,8 +7,13 @@ public struct PlannedHost: Sendable, Hashable {
     public var role: HostPool.Role
     /// The datastore's leader is planned last, so that leadership moves only once.
     public var isDatastoreLeader: Bool
+    /// A witness follows all API servers, since its kubelet must not be newer than those.
+    public var isWitness: Bool
 
-    public init(name: String, pool: String, role: HostPool.Role, isDatastoreLeader: Bool = false) {
+    public init(
+        name: String, pool: String, role: HostPool.Role, isDatastoreLeader: Bool = false, isWitness: Bool = false
+    ) {
+        self.isWitness = isWitness
         self.name = name
         self.pool = pool
         self.role = role
@@ -22,7 +27,8 @@ public struct PlannedHost: Sendable, Hashable {
         cluster.scaled(pools).flatMap { pool in
             pool.activeHosts.map {
                 PlannedHost(
-                    name: $0, pool: pool.name, role: pool.role, isDatastoreLeader: cluster.datastoreLeader == $0)
+                    name: $0, pool: pool.name, role: pool.role, isDatastoreLeader: cluster.datastoreLeader == $0,
+                    isWitness: pool.witness == $0)
             }
         }
     }
@@ -34,7 +40,8 @@ public func rolloutOrder(_ hosts: [PlannedHost], pools: [String]) -> [PlannedHos
     func rank(_ host: PlannedHost) -> (Int, Int, Int, String) {
         let isControlPlane = host.role == .controlPlane
         let pool = isControlPlane ? 0 : pools.firstIndex(of: host.pool) ?? pools.count
-        return (isControlPlane ? 0 : 1, pool, isControlPlane && host.isDatastoreLeader ? 1 : 0, host.name)
+        let delay = host.isWitness ? 2 : isControlPlane && host.isDatastoreLeader ? 1 : 0
+        return (isControlPlane ? 0 : 1, pool, delay, host.name)
     }
     return hosts.sorted { left, right in
         let (one, other) = (rank(left), rank(right))

@@ -1,6 +1,15 @@
 import CorbelAPI
 
 extension Preflight {
+    static func unsupportedWitness(of cluster: EdgeCluster, with target: ClusterRevision) -> [Finding] {
+        guard let witness = cluster.controlPlanePool?.witness, target.distribution != .kubeadm else { return [] }
+        return [
+            Finding(
+                .blocks, .platformMismatch, host: witness, message: "\(witness) is a witness, which needs kubeadm",
+                remedy: "remove `witness` from the pool of the control plane, or use kubeadm")
+        ]
+    }
+
     /// Returns why a host cannot run a revision. A host that has not reported its platform yet passes.
     static func platformMismatch(of host: EdgeHost, with target: ClusterRevision) -> Finding? {
         func finding(_ problem: String, remedy: String) -> Finding {

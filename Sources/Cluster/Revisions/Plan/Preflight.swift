@@ -40,6 +40,7 @@ public struct Preflight: Sendable, Hashable {
         endOfLife = EndOfLife(ofKubernetes: target.kubernetesVersion, now: now)
         let ofContent =
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
+            + Self.unsupportedWitness(of: cluster, with: target)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter

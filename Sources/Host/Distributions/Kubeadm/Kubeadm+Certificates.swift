@@ -43,7 +43,8 @@ extension Kubeadm {
                 .shell(Self.stop(component), timeout: Self.stepTimeout))
         }
         // Neither kubeadm nor kubelet syncs what it writes.
-        return try files(node) + [renew, presentCrossCertificate, sync] + renewKubelet + others + restart + [sync]
+        return try files(node) + [renew, presentCrossCertificate, sync] + renewKubelet + keepOnlyEtcd(node) + others
+            + restart + [sync]
     }
 
     public func regenerate(_ certificate: NodeCertificate) -> [HostStep]? {

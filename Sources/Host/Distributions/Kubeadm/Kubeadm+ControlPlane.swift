@@ -5,7 +5,7 @@ import HostStateMachine
 ///
 /// A component that is only starting is not broken, so every repair of one that does not respond has a grace period.
 extension Kubeadm {
-    private static let etcdLog = etcdDataDirectory + "/member/wal"
+    static let etcdLog = etcdDataDirectory + "/member/wal"
     private static let kubeletGracePeriod = Duration.seconds(60)
     /// After a power cut of a whole site, an etcd member also waits for the others, and the API server for etcd.
     private static let staticPodGracePeriod = Duration.seconds(180)
@@ -24,19 +24,19 @@ extension Kubeadm {
             kubeadm("init", "phase", "kubelet-start", timeout: Self.stepTimeout),
             unless: [.serviceRuns(Self.kubeletService)], gracePeriod: Self.kubeletGracePeriod)
         // In this order, since a kubelet that keeps failing with the other configuration writes its state each time.
-        return try renderMissingManifests + [start] + removeFormerPolicies(node)
+        return try renderMissingManifests(node) + [start] + removeFormerPolicies(node)
     }
 
     /// Renders static pod manifests that are missing or empty. kubeadm moves a manifest away before it puts the next
     /// one in place, and syncs neither, so a power cut may leave an empty one, or none. No upgrade renders a manifest
     /// that it does not find.
-    private var renderMissingManifests: [HostStep] {
+    private func renderMissingManifests(_ node: NodeSpecification) -> [HostStep] {
         let phases = [
             ("etcd", "etcd", "local"), ("kube-apiserver", "control-plane", "apiserver"),
             ("kube-controller-manager", "control-plane", "controller-manager"),
             ("kube-scheduler", "control-plane", "scheduler"),
         ]
-        return phases.map { component, phase, part in
+        return phases.prefix(node.isWitness ? 1 : phases.count).map { component, phase, part in
             HostStep(
                 "write the manifest of \(component)",
                 kubeadm("init", "phase", phase, part, timeout: Self.stepTimeout),
@@ -50,7 +50,7 @@ extension Kubeadm {
     /// Replaces the manifests of an etcd member and an API server that do not start, for example because of an unknown
     /// flag.
     func repairControlPlane(_ node: NodeSpecification) -> [HostStep] {
-        [
+        let steps = [
             HostStep(
                 "write the manifest of an unresponsive etcd member",
                 kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout),
@@ -61,6 +61,7 @@ extension Kubeadm {
                 "write the manifests of the control plane", renderManifests, unless: [.localAPIServerReady],
                 gracePeriod: Self.staticPodGracePeriod),
         ]
+        return node.isWitness ? [steps[0]] : steps
     }
 
     /// Gives etcd the layer's quota without `kubeadm upgrade`, which fails while etcd is full.
@@ -78,7 +79,7 @@ extension Kubeadm {
     }
 
     /// The member has to keep its version, since its data may not work with an earlier one.
-    private static let canRenderEtcd: [HostCondition] = [
+    static let canRenderEtcd: [HostCondition] = [
         .fileExists(etcdLog),
         .shell(
             "image=$(kubeadm config images list --config \(configurationPath) | grep /etcd:) && "

@@ -37,7 +37,8 @@ extension Kubeadm {
         first += whileUnfinished(
             isControlPlane ? try restartControlPlane(node, after: writes) : writes + restartWorker(bundle: bundle))
 
-        var last = isControlPlane ? whileUnfinished(publish(bundle, of: node, retires: retires)) : []
+        var last = node.runsAPIServer ? whileUnfinished(publish(bundle, of: node, retires: retires)) : []
+        if node.isWitness { last = whileUnfinished(pointKubelet(at: node.balancer)) }
         // A worker's certificate from either CA is accepted until the rotation completes.
         if !isControlPlane, point.step == .use { last += replaceKubeletCertificate }
         last += whileUnfinished([HostStep("record that the keys are in use", .remove(path: Self.pendingPath))])

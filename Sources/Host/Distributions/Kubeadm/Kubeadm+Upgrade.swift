@@ -11,11 +11,11 @@ extension Kubeadm {
         let problems = VersionSkew.check(upgradeFrom: current, to: node.kubernetesVersion)
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, problems) }
         // `upgrade apply` also upgrades the cluster-wide components.
-        let applies = isFirst && node.role == .controlPlane
+        let applies = isFirst && node.runsAPIServer
         var first = removeObsoleteFlag(node)
-        if node.role == .controlPlane {
-            first += try startControlPlane(node) + pointKubelet(at: node.balancer) + waitForControlPlane(node)
-        }
+        if node.role == .controlPlane { first += try startControlPlane(node) }
+        if node.runsAPIServer { first += pointKubelet(at: node.balancer) + waitForControlPlane(node) }
+        first += renderWitnessEtcd(node, onlyIf: [.fileExists(Self.etcdLog)])
         if applies {
             // kubeadm refuses to apply while a control-plane node is not Ready.
             first.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.stepTimeout)))
@@ -41,12 +41,13 @@ extension Kubeadm {
     }
 
     public func repair(_ node: NodeSpecification) throws -> [HostStep] {
+        let isUp: HostCondition = node.isWitness ? .datastoreMemberVotes(node.nodeName) : .localAPIServerReady
         let wait = HostStep(
-            "wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Defaults.outageThreshold),
-            mayFail: true)
+            "wait for this host's \(node.isWitness ? "etcd member" : "API server")",
+            .waitFor(isUp, timeout: Defaults.outageThreshold), mayFail: true)
         // A kubelet that has reached no API server since its start does not replace a static pod that has changed.
         var restart = restartKubelet
-        restart.unless = [.localAPIServerReady]
+        restart.unless = [isUp]
         let isApplied = HostCondition.fileIs(try applied(node))
         let steps =
             try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + applyEtcdQuota(node) + [
@@ -73,6 +74,10 @@ extension Kubeadm {
             .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout),
             unless: [.fileIs(try applied(node))])
         var first = try startControlPlane(node) + repairControlPlane(node)
+        if node.isWitness {
+            first += renderWitnessEtcd(node, onlyIf: Self.canRenderEtcd)
+            return try apply(node, by: ["node"], after: first, restartsNode: restartsNode)
+        }
         if changesEtcd { first += pointKubelet(at: node.balancer) }
         // The configuration that is being replaced may be what keeps the API server from reaching kubelet.
         first += waitForControlPlane(node, requiresMirrorPods: false)
@@ -85,7 +90,7 @@ extension Kubeadm {
         let manifests = HostStep(
             "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
             unless: [.fileContains(Self.manifest(of: "kube-apiserver"), text: image)])
-        let steps = try files(node) + [clearApplied] + (node.role == .controlPlane ? [manifests, sync] : [])
+        let steps = try files(node) + [clearApplied] + (node.runsAPIServer ? [manifests, sync] : [])
         return UndoPlan(
             steps: steps, cannotBeUndone: irreversibleChanges(node, from: current),
             inspection: node.role == .controlPlane ? Self.reportUpgradedEtcd : nil)
@@ -120,7 +125,7 @@ extension Kubeadm {
     private func apply(
         _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsNode: Bool
     ) throws -> [HostStep] {
-        let isControlPlane = node.role == .controlPlane
+        let isControlPlane = node.runsAPIServer
         let patches = isControlPlane ? ["--patches=\(try KubeadmValues(node).initPatches)"] : []
         var steps = [clearApplied] + first
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))

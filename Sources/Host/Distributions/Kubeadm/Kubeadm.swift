@@ -57,7 +57,7 @@ public struct Kubeadm: KubernetesDistribution {
     private func initialize(
         _ node: NodeSpecification, preflight: HostStep.Operation, skipping phases: [String] = []
     ) throws -> [HostStep] {
-        guard node.role == .controlPlane else {
+        guard node.runsAPIServer else {
             let problem = FieldError.invalid(
                 "role", .string(node.role.rawValue), "only a control-plane host can initialize a cluster")
             throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, [problem])
@@ -86,13 +86,13 @@ public struct Kubeadm: KubernetesDistribution {
     }
 
     public func join(_ node: NodeSpecification) throws -> [HostStep] {
-        try files(node) + [
+        try files(node) + markWitness(node) + [
             HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)),
             // kubeadm does not continue an interrupted join. It fails, and the host is reset and joins again.
             HostStep(
                 "join the cluster", kubeadm("join", timeout: Self.imagePullTimeout),
                 unless: [.fileExists(Self.appliedPath)]),
-        ] + recordApplied(node) + ready(node)
+        ] + keepOnlyEtcd(node) + recordApplied(node) + ready(node)
     }
 
     public func reset(_ node: NodeSpecification) -> [HostStep] {

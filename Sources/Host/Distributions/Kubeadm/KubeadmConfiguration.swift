@@ -86,7 +86,8 @@ struct KubeadmConfiguration {
     private func registration(_ given: JSONValue) -> JSONValue {
         var json: JSONValue = ["name": .string(node.nodeName), "kubeletExtraArgs": .array(kubeletArguments(given))]
         // An empty list means no taints; without a list, kubeadm taints the control plane.
-        json["taints"] = node.taints.map { .array($0) }
+        let taints = node.isWitness ? (node.taints ?? []) + [Kubeadm.witnessTaint] : node.taints
+        json["taints"] = taints.map { .array($0) }
         return json
     }
 

@@ -1,3 +1,4 @@
+import APIMachinery
 import AgentRuntime
 public import CloudConfigRunner
 import CorbelAPI
@@ -479,6 +480,7 @@ public struct ActionExecutor: Sendable {
         return try await !administrator.list(Node.self).contains { node in
             node.labels[WellKnown.controlPlaneNode] != nil && node.name != configuration.name
                 && node.kubeletVersion == "v\(version)"
+                && !node.taints.contains { $0.key == Kubeadm.witnessTaintKey }
         }
     }
 

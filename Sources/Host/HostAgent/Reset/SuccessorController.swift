@@ -47,7 +47,7 @@ struct SuccessorController: Component {
     }
 
     private func search() async throws -> String? {
-        guard await access.directory.hasAPIServer(), let node = try await settings.lastNode()?.specification
+        guard try await access.isControlPlaneHost(), let node = try await settings.lastNode()?.specification
         else { return nil }
         let key = EdgeCluster.key(namespace: registration.namespace, name: node.clusterName)
         let endpoint = SocketEndpoint(host: node.endpointHost, port: node.endpointPort)

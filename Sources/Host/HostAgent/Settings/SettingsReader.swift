@@ -229,14 +229,18 @@ struct SettingsReader: Sendable {
         guard let distribution = Distributions.named(settings.distribution) else {
             throw HostFailure(.invalid, "this agent does not know the distribution \"\(settings.distribution)\"")
         }
+        guard !settings.isWitness || distribution is Kubeadm else {
+            throw HostFailure(.invalid, "a witness needs kubeadm, but the distribution is \(distribution.name)")
+        }
         let network = settings.network ?? NetworkSpec()
         let endpoint = network.controlPlaneEndpoint ?? APIEndpoint()
-        let specification = NodeSpecification(
+        var specification = NodeSpecification(
             clusterName: settings.cluster, nodeName: configuration.name, address: configuration.address,
             role: settings.role ?? .worker, kubernetesVersion: kubernetesVersion,
             endpointHost: endpoint.host ?? "127.0.0.1", endpointPort: endpoint.port,
             balancerPort: configuration.balancerPort, podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR,
             labels: settings.labels, taints: settings.taints, hostCA: hostCA, values: settings.values)
+        specification.isWitness = settings.isWitness
         // One entry may have several lines.
         let allowed = settings.access.map { $0.sshAuthorizedKeys.flatMap(SSHKey.lines) }
         let keys = settings.sshAuthorizedKeys.flatMap(SSHKey.lines).filter { allowed?.contains($0) ?? true }

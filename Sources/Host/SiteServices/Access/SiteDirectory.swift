@@ -83,7 +83,11 @@ public actor SiteDirectory {
     }
 
     /// Whether this host has an API server.
-    public func hasAPIServer() async -> Bool { (try? await files.exists(files.nodeLayout().adminKubeconfig)) ?? false }
+    public func hasAPIServer() async -> Bool {
+        guard let layout = try? await files.nodeLayout(), (try? await files.exists(layout.adminKubeconfig)) == true
+        else { return false }
+        return (try? await files.exists(layout.witnessMarker)) != true
+    }
 
     /// Returns the value of `HostMachine.status.apiServer`; `nil` on a host without an API server.
     public func ownAPIServer() async throws -> APIServerAddress? {

@@ -50,6 +50,9 @@ extension ClusterCommand {
         @Option(help: ArgumentHelp("How many of the hosts form the control plane: 1, 3 or 5.", valueName: "number"))
         var controlPlane: Int?
 
+        @Option(help: ArgumentHelp("A control-plane host that only votes in etcd.", valueName: "host"))
+        var witness: String?
+
         @OptionGroup var variables: VariableOptions
 
         @Option(
@@ -92,7 +95,7 @@ extension ClusterCommand {
             (new.variables, new.secrets, new.labels) = (
                 variables.values.dictionary, variables.secrets, labels.dictionary
             )
-            (new.template, new.isAirGapped) = (template, airGapped)
+            (new.template, new.witness, new.isAirGapped) = (template, witness, airGapped)
             (new.podCIDR, new.serviceCIDR) = (podCIDR, serviceCIDR)
             return try await edit.run("Create \(name)?", awaitsHosts: newHosts.allowUnregistered, in: context) {
                 connection in
