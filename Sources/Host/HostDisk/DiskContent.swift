@@ -23,6 +23,8 @@ public struct DiskContent: Sendable {
     /// The public keys that may sign images, in PEM format, by their IDs.
     public var trustedKeys: [String: String]
     public var userData: JSONValue
+    /// The UUID for the boot partition, if this installation may replace that of a host with another one.
+    public var installationID: String?
     /// Whether the boot loader is signed, and starts only signed systems.
     public let hasSecureBoot: Bool
 

@@ -7,6 +7,8 @@ public enum DiskState: Sendable, Hashable {
     case unfinished
     /// The disk of a Corbel host.
     case installed
+    /// The disk of a Corbel host that a user wants installed again.
+    case replaceable
     /// Anything else, which may be somebody's data.
     case used
 
@@ -20,11 +22,12 @@ public enum DiskState: Sendable, Hashable {
     /// - Parameters:
     ///   - start: The first ``inspectedBytes`` of the disk.
     ///   - hasSignature: Whether `blkid` has found anything, such as the metadata of a RAID at the end of the disk.
-    public init(start: [UInt8], hasSignature: Bool) {
+    ///   - installationID: See ``DiskContent/installationID``.
+    public init(start: [UInt8], hasSignature: Bool, installationID: String? = nil) {
         if start.starts(with: Self.unfinishedMarker) {
             self = .unfinished
         } else if PartitionTable.hasDataPartition(start) {
-            self = .installed
+            self = installationID.map { PartitionTable.has(bootID: $0, start) } ?? true ? .installed : .replaceable
         } else {
             self = !hasSignature && Data(start) == Data(count: start.count) ? .empty : .used
         }

@@ -82,7 +82,7 @@ public struct DiskWriter: Sendable {
 
     /// Completes the disk. Whatever was mounted from it since `write` has to be unmounted.
     public func commit(random: any RandomSource) async throws {
-        let table = PartitionTable(layout, random: random)
+        let table = PartitionTable(layout, bootID: content.installationID, random: random)
         try await Self.withDevice(path, of: devices) { device in
             // These writes also flush whatever other programs have written.
             for (offset, bytes) in table.copies { try await device.write(bytes, at: offset) }

@@ -20,7 +20,8 @@ struct PartitionTable: Sendable {
     private let diskID: [UInt8]
     private let entries: [UInt8]
 
-    init(_ layout: DiskLayout, random: any RandomSource) {
+    /// - Parameter bootID: The UUID of the boot partition; by default a random one.
+    init(_ layout: DiskLayout, bootID: String? = nil, random: any RandomSource) {
         let sector = Int64(layout.sectorSize)
         // GRUB's script knows the partitions by their numbers. The one for a BIOS is last, though first on the disk.
         let partitions = [
@@ -31,7 +32,8 @@ struct PartitionTable: Sendable {
         let entries = partitions.flatMap { name, type, range -> [UInt8] in
             let (first, last) = (range.lowerBound / sector, range.upperBound / sector - 1)
             let fields: [[UInt8]] = [
-                Self.guid(type), Self.guid(random.uuid()), first.littleEndianBytes, last.littleEndianBytes,
+                Self.guid(type), Self.guid((type == Self.efiType ? bootID : nil) ?? random.uuid()),
+                first.littleEndianBytes, last.littleEndianBytes,
                 UInt64.zero.littleEndianBytes, Self.encoded(name: name),
             ]
             return Array(fields.joined()).padded(to: Self.entrySize)
@@ -70,6 +72,13 @@ struct PartitionTable: Sendable {
                 start.dropFirst(sector).starts(with: "EFI PART".utf8)
                     && start.dropFirst(2 * sector + 3 * entrySize + 56).starts(with: encoded(name: dataName + "\0"))
             }
+    }
+
+    /// Whether the first bytes of a host's disk give its boot partition this UUID.
+    static func has(bootID: String, _ start: [UInt8]) -> Bool {
+        [DiskLayout.sectorSize, DiskLayout.largeSectorSize].contains {
+            start.dropFirst(2 * $0 + 16).starts(with: guid(bootID))
+        }
     }
 
     private func header(at own: Int64, other: Int64, entriesAt: Int64) -> [UInt8] {

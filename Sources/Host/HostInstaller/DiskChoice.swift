@@ -13,14 +13,18 @@ enum DiskChoice: Sendable, Hashable {
 
     /// Chooses the disks that the options select, or else all built-in ones, if that leaves no choice. What is on a
     /// disk never decides between two: an empty one may be the data disk beside a used boot disk. The disk of a host is
-    /// never chosen: an installer that stays in its drive would erase it at every boot.
+    /// chosen only if a user wants it replaced: an installer that stays in its drive would erase it at every boot.
     init(among disks: [MachineDisk], options: InstallOptions, hasUEFI: Bool) {
-        let selected = disks.filter { Self.selects($0, options) }
+        let replaced = disks.filter { $0.state == .replaceable && ($0.isBuiltIn || Self.selects($0, options)) }
+        let isOpen = options.devices.isEmpty && options.diskSelector == nil
+        let selected = isOpen && !replaced.isEmpty ? replaced : disks.filter { Self.selects($0, options) }
         let count = options.isMirrored ? 2 : 1
         if disks.contains(where: { $0.state == .installed && ($0.isBuiltIn || selected.contains($0)) }) {
             self = .alreadyInstalled
         } else if selected.count < count {
             self = .missing(Self.lack(of: selected, options))
+        } else if !replaced.allSatisfy(selected.contains) {
+            self = .refuse("The installed host is on \(Self.names(replaced)), but \(Self.names(selected)) is selected.")
         } else if selected.count > count {
             let advice = options.diskSelector == nil ? "Set install.device or" : "Add a field to"
             self = .refuse("The installer cannot choose among \(Self.names(selected)). \(advice) install.diskSelector.")

@@ -14,6 +14,8 @@ struct DiskSearch: Sendable {
     let devices: any DeviceStore
     let commands: any CommandRunner
     let time: any TimeSource
+    /// See `DiskContent.installationID`.
+    var installationID: String?
     let say: @Sendable (String) -> Void
 
     /// Returns the choice, and all disks.
@@ -66,6 +68,7 @@ struct DiskSearch: Sendable {
         await device.close()
         // Only status 2 means that nothing was found.
         let probe = try await commands.run(Command("blkid", ["--probe", path]))
-        return start.map { DiskState(start: $0, hasSignature: probe.termination != .exited(2)) } ?? .used
+        let hasSignature = probe.termination != .exited(2)
+        return start.map { DiskState(start: $0, hasSignature: hasSignature, installationID: installationID) } ?? .used
     }
 }

@@ -100,7 +100,8 @@ public struct Installer: Sendable {
         let userData = try volume?.merged(over: content.userData) ?? content.userData
         if let volume { say("Using the site's settings from \(volume.device).") }
         let host = try HostUserData(userData)
-        let search = DiskSearch(devices: devices, commands: commands, time: time, say: say)
+        let search = DiskSearch(
+            devices: devices, commands: commands, time: time, installationID: content.installationID, say: say)
         let found = try await search.choose(host.install, hasUEFI: try await hasUEFI(), without: volume?.device)
         switch found.choice {
         case .alreadyInstalled: return nil
@@ -132,6 +133,7 @@ public struct Installer: Sendable {
                 parsing: try await files.read("\(medium)/\(DiskContent.siteFile)", limit: 1 << 20))
         else { throw EffectError(.corrupt, "the installer's files are damaged") }
         content.userData = HostUserData.merging(site["userData"] ?? [:], over: content.userData)
+        content.installationID = site["installationID"]?.stringValue
         for text in site["trustedKeys"]?.stringList ?? [] {
             content.trustedKeys[try SignatureVerifier(pem: PEM(text: text)).keyID] = text
         }

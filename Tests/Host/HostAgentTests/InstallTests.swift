@@ -54,6 +54,11 @@ struct InstallTests {
         (server, #"{"diskSelector": {"serial": "S-sda"}, "mirror": true}"#, "missing: install.mirror needs two"),
         ([disk("sda", .empty), disk("sdb", .empty)], #"{"mirror": true}"#, "on /dev/sda /dev/sdb"),
         ([disk("sda", .empty), disk("sdb", .empty, sectorSize: 4096)], #"{"mirror": true}"#, "same sector size"),
+        ([disk("sda", .empty), disk("sdb", .replaceable)], "{}", "on /dev/sdb"),
+        (
+            [disk("sda", .empty), disk("sdb", .replaceable)], #"{"diskSelector": {"serial": "S-sda"}}"#,
+            "refused: The installed"
+        ),
     ]
 
     @Test("Disks are chosen only if they cannot be the wrong ones, and may be erased", arguments: choices)

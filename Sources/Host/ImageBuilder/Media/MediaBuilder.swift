@@ -106,7 +106,15 @@ public struct MediaBuilder: Sendable {
             if let keys = secureBootKeys(of: host) { return try await keys.writeInstaller(in: scratch, to: file) }
             let script = PackageResources.initrd_sh + PackageResources.start_installer
             let archive = CpioArchive.containing(program: "start-installer", script)
-            try await write(["start-installer": script, "start.cpio": archive], to: "\(scratch)/iso/corbel")
+            // A download overwrites this empty environment block of GRUB.
+            let block = Array(("# GRUB Environment Block\n" + String(repeating: "#", count: 999)).utf8)
+            try await write(
+                ["start-installer": script, "start.cpio": archive, "site.env": block], to: "\(scratch)/iso/corbel")
+            // After a network boot, GRUB adds these files to the initrd.
+            var sizes = content.mediumFiles.mapValues(\.count)
+            (sizes[DiskContent.systemFile], sizes["start-installer"]) = (Int(content.system.byteCount), script.count)
+            let heads = sizes.map { ($0, CpioArchive.head(ofFile: "media/memory/corbel/\($0)", size: $1)) }
+            try await write(Dictionary(uniqueKeysWithValues: heads), to: "\(scratch)/iso/heads")
             try await write(["grub.cfg": PackageResources.installer_grub_cfg], to: "\(scratch)/iso/boot/grub")
             // Level 3 allows files of more than 4 GiB. With HFS+, which only old Macs need, GRUB would prefer that.
             let arguments = [
