@@ -36,8 +36,14 @@ func program(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
         name: name(of: folder), dependencies: dependencies, path: "Sources/\(folder)", swiftSettings: settings)
 }
 
+// SwiftPM looks for tests in the index, so the tests need one even in a build that has no other.
+let testIndex: [SwiftSetting] =
+    Context.environment["TEST_INDEX"].map { [.unsafeFlags(["-index-store-path", $0])] } ?? []
+
 func tests(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name(of: folder), dependencies: dependencies, path: "Tests/\(folder)", swiftSettings: settings)
+    .testTarget(
+        name: name(of: folder), dependencies: dependencies, path: "Tests/\(folder)", swiftSettings: settings + testIndex
+    )
 }
 
 // A library for tests.
@@ -234,7 +240,7 @@ let package = Package(
                 "ClusterControllers", "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig",
                 "CloudConfigRunner", "ContentDistribution", "Datastores", "Distributions", "HostBackups",
                 "HostInstaller", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs", "LocalUI",
-                "SiteServices", logging,
+                "NetworkInstall", "Providers", "RegistryClient", "SiteServices", logging,
             ]),
         module(
             "Host/HostBackups",
@@ -251,6 +257,9 @@ let package = Package(
                 "CorbelAPI", "Effects", "PKI", "Bundles", "OCI", "Registry", "CloudConfig", "CloudConfigRunner",
                 "ContentDistribution", "HostDisk", "HostStorage", "LocalHubs", "LocalUI", logging,
             ]),
+        module(
+            "Host/NetworkInstall",
+            ["APICore", "Effects", "APIServer", "HTTPServer", "ContentStore", "OCI", "Registry", logging]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
         module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
         module(
@@ -392,8 +401,8 @@ let package = Package(
         module(
             "Hub/SiteGateway",
             [
-                "CorbelAPI", "Digests", "Effects", "Networking", "APIServer", "KubeClient", "ResourceClient", "HubSync",
-                "Operations", "Reports", "History", "HostRegistration", logging,
+                "CorbelAPI", "Digests", "Effects", "Networking", "APIMachinery", "APIServer", "KubeClient",
+                "ResourceClient", "HubSync", "Operations", "Reports", "History", "HostRegistration", logging,
             ]),
         module("Hub/Notifications", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "Alerts", logging]),
         module(
@@ -418,7 +427,8 @@ let package = Package(
                 "APIMachinery", "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI",
                 "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "HubSync",
                 "Operations", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions",
-                "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit", "Diagnostics", "Forecasts",
+                "HostDisk", "ImageBuilder", "NetworkInstall", "Accounts", "Administration", "Audit", "Diagnostics",
+                "Forecasts",
                 "HostRegistration", "Hub", "HubStorage", "Identity", "SimulationRunner", "Simulator", "Kubeconfig",
                 argumentParser, logging,
             ]),

@@ -85,7 +85,7 @@ extension Layering {
             shell("ImageBuilder"), shell("LocalUI"), shell("HostStorage"), shell("HubConnection"),
             shell("SiteServices"),
             shell("ContentDistribution"), shell("HostBackups"), shell("CloudConfigRunner"), shell("LocalHubs"),
-            shell("HostInstaller"),
+            shell("HostInstaller"), shell("NetworkInstall"),
 
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
             shell("Diagnostics"), shell("Forecasts"), shell("HubRegistry"), shell("HubStorage"), shell("Notifications"),

@@ -21,6 +21,8 @@ SIGNED_FIRST, SIGNED_SECOND = "signed:1.0.0", "signed:2.0.0"
 FIPS = "fips:1.0.0"
 # These have the initiators of a SAN. The first is also an installer.
 DEBIAN_12, DEBIAN_13 = "server:12.0.0", "server:13.0.0"
+# This one has dnsmasq and iPXE, and is also an installer.
+NEIGHBOUR = "neighbour:1.0.0"
 # The published test key that the variables OVMF_VARS_4M.snakeoil.fd trust.
 FIRMWARE_KEY = Path("/usr/share/ovmf/PkKek-1-snakeoil.key")
 # Each image has this many bytes that no other one has, so that a host has something to download.
@@ -37,6 +39,7 @@ MODULES = """
 # The recipe of each group of images. A group is built when a test first needs one of them.
 GROUPS = {
     "machines": [INSTALLER, FIRST, SECOND, SIGNED_FIRST, SIGNED_SECOND, FIPS],
+    "neighbour": [NEIGHBOUR],
     "server-12": [DEBIAN_12],
     "server-13": [DEBIAN_13],
 }

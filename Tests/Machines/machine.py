@@ -1,5 +1,6 @@
 """A virtual machine: QEMU without KVM."""
 
+import contextlib
 import json
 import os
 import re
@@ -8,6 +9,7 @@ import socket
 import subprocess
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from lab.shell import run
@@ -57,9 +59,13 @@ class Machine:
         self.controllers: dict[Path, list[str]] = {}
         # Further options of QEMU, such as a SCSI controller.
         self.options: list[str] = []
-        # The sockets of a VDE switch. With one, the machine has a card at each of the ports 1 and 2, and the way to
-        # this machine is at port 3.
+        # The sockets of a VDE switch. With one, the machine has a card at each of `switch_ports`, and the MAC address
+        # of a card ends with the number of its port.
         self.switch: Path | None = None
+        self.switch_ports = [1, 2]
+        # Whether this machine's QEMU gives the switch its DHCP server and its way to the tests, at port 3.
+        self.has_uplink = True
+        self.boots_from_network = False
         # Receives the writes to the first disk.
         self.write_log: Path | None = None
         self.cds: list[Path] = []
@@ -80,6 +86,10 @@ class Machine:
     @property
     def cable_mac(self) -> str:
         return "52:54:00:00:" + self.cable[0].to_bytes(2).hex(":")
+
+    @property
+    def is_on(self) -> bool:
+        return self._is_on
 
     def power_on(self):
         self._is_on = True
@@ -222,12 +232,12 @@ class Machine:
         if not self.switch:
             return ["-device", "virtio-net-pci,netdev=net,romfile="]
         words = []
-        for port in [1, 2, 3]:
+        for port in self.switch_ports + [3] * self.has_uplink:
             words += ["-netdev", f"vde,id=port{port},sock={self.switch},port={port}"]
-        for port in [1, 2]:
+        for port in self.switch_ports:
             card = f"id=card{port},netdev=port{port},mac=00:00:5e:00:53:0{port},addr=1{port}"
-            words += ["-device", f"virtio-net-pci,romfile=,{card}"]
-        for end in ["net", "port3"]:
+            words += ["-device", f"virtio-net-pci,romfile=,{card}" + ",bootindex=0" * self.boots_from_network]
+        for end in ["net", "port3"] * self.has_uplink:
             words += ["-netdev", f"hubport,id=to-{end},hubid=0,netdev={end}"]
         return words
 
@@ -257,3 +267,25 @@ class Machine:
             for controller in self.controllers.get(disk, [f"virtio-blk-pci,{options}"]):
                 words += ["-device", f"{controller},drive=disk{number}"]
         return words
+
+
+@contextlib.contextmanager
+def serving(*words, **options) -> Iterator[subprocess.Popen]:
+    with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *map(str, words)], stdout=subprocess.DEVNULL,
+                          stderr=subprocess.DEVNULL, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+@contextlib.contextmanager
+def switch(machine: Machine, commands: str = "") -> Iterator[None]:
+    machine.switch, settings = machine.directory / "switch", machine.directory / "switch.conf"
+    settings.write_text(commands)
+    # The switch ends with its input.
+    with serving("vde_switch", "--sock", machine.switch, "--rcfile", settings, stdin=subprocess.PIPE) as process:
+        while not (machine.switch / "ctl").exists():
+            assert process.poll() is None, "vde_switch has ended"
+            time.sleep(0.1)
+        yield

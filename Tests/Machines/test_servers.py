@@ -3,8 +3,6 @@
 import contextlib
 import socket
 import subprocess
-import time
-from collections.abc import Iterator
 from pathlib import Path
 
 from lab.cache import sha256
@@ -12,7 +10,7 @@ from lab.shell import run
 
 from histories import INSTALLER_OUTCOME
 from images import DEBIAN_13
-from machine import Machine, create_disk
+from machine import Machine, create_disk, serving, switch
 from testbed import DISK_SIZE, HUB_ADDRESS
 
 TARGET = "iqn.2026-12.dev.corbel:storage"
@@ -48,7 +46,7 @@ def test_storage_server(site):
         "users": [{"name": "admin", "ssh_authorized_keys": [key.with_suffix(".pub").read_text().strip()]}],
     }
     with site.host("server", is_installed=False, user_data=user_data) as host, \
-            switch(host.machine), storage_array(host.machine.directory) as (portal, tgtadm):
+            switch(host.machine, SWITCH), storage_array(host.machine.directory) as (portal, tgtadm):
         machine = host.machine
         first, second, *data = [machine.disks[0]] + [
             create_disk(machine.directory / f"{name}.qcow2", DISK_SIZE) for name in ["second", "full", "empty"]]
@@ -173,28 +171,6 @@ def restart(machine: Machine):
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as server:
         return server.getsockname()[1]
-
-
-@contextlib.contextmanager
-def serving(*words, **options) -> Iterator[subprocess.Popen]:
-    with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *map(str, words)], stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL, **options) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
-
-
-@contextlib.contextmanager
-def switch(machine: Machine) -> Iterator[None]:
-    machine.switch, settings = machine.directory / "switch", machine.directory / "switch.conf"
-    settings.write_text(SWITCH)
-    # The switch ends with its input.
-    with serving("vde_switch", "--sock", machine.switch, "--rcfile", settings, stdin=subprocess.PIPE) as process:
-        while not (machine.switch / "ctl").exists():
-            assert process.poll() is None, "vde_switch has ended"
-            time.sleep(0.1)
-        yield
 
 
 @contextlib.contextmanager

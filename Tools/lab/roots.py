@@ -19,6 +19,7 @@ RECIPES = PROJECT / "packaging/recipes"
 TEST_RECIPES = {
     "lab": ("bookworm", "base|kubernetes|san"),
     "machines": ("bookworm", "base|machine|kernel|secure-boot"),
+    "neighbour": ("bookworm", "base|machine|kernel|netboot"),
     "server-12": ("bookworm", "base|machine|kernel|san"),
     "server-13": ("trixie", "base|machine|kernel|san"),
 }

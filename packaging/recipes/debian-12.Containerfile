@@ -1,7 +1,7 @@
 # Debian 12 for the hosts of a cluster. See docs/how-to/build-an-os-image.md.
 ARG BASE=docker.io/library/debian:bookworm-slim
 FROM $BASE
-ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine|kernel|firmware|headers"
+ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|netboot|machine|kernel|firmware|headers"
 ARG DEBIAN_MIRROR=http://deb.debian.org
 COPY debian-packages /usr/share/corbel/
 # While lvm2 is installed, it scans disks, which here are those of the build machine. It would copy their volume groups

@@ -208,7 +208,10 @@ struct AgentServices: Sendable {
     /// - Parameter shutdown: Sent when the host has another hub. systemd then starts the agent again.
     private func hubComponents(until shutdown: Signal) -> [any Component] {
         let connections = UserConnections(
-            host: registration.key, record: record, effects: effects, hub: hub, access: access, logger: logger)
+            host: registration.key, record: record, effects: effects, hub: hub, access: access,
+            neighbours: NeighbourServices(
+                address: configuration.address, record: record, effects: effects, hub: hub, logger: logger),
+            logger: logger)
         let dryRunner = DryRunner(
             hubURL: hub.url, httpClient: { await hub.httpClient() },
             site: { try await access.isReady() ? access.administrator() : nil }, time: effects.time, logger: logger)

@@ -179,6 +179,6 @@ public struct HostAuthorizer: Authorizer {
 extension EdgeHost {
     /// Whether the host is approved and not revoked, and the user has a certificate of this EdgeHost's UID.
     public func isAuthorized(as user: UserInfo) -> Bool {
-        self.isApproved && !self.isRevoked && HostIdentity.isUser(user, hostWithUID: uid)
+        self.isApproved && !self.isRevoked && HostIdentity.isUser(user, hostWithUID: installationUID)
     }
 }

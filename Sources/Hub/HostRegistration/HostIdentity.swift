@@ -1,5 +1,5 @@
 public import APIServer
-import CorbelAPI
+public import CorbelAPI
 
 /// The identity of a host, according to its certificate: the common name `corbel:host:<namespace>:<name>` and the
 /// organization `corbel:hosts`. A second organization, `corbel:host-uid:<uid>`, identifies the exact EdgeHost: the
@@ -49,4 +49,12 @@ public struct HostIdentity: Sendable, Hashable, Comparable {
     public func user(uid: String) -> UserInfo {
         UserInfo(name: commonName, groups: Self.groups(ofUID: uid) + [UserInfo.authenticatedGroup])
     }
+}
+
+extension EdgeHost {
+    /// The annotation that takes the place of the UID in the certificates of a host that was installed again.
+    public static let installationAnnotation = "corbel.dev/installation"
+
+    /// What ties a certificate to this EdgeHost, and to what is installed on its machine now.
+    public var installationUID: String { annotation(Self.installationAnnotation) ?? uid }
 }

@@ -411,7 +411,7 @@ public struct RegistrationHandler: RequestHandler {
     private func issue(_ request: SigningRequest, to host: EdgeHost, _ body: JSONValue) async throws -> APIResponse {
         let identity = HostIdentity(namespace: host.namespace, name: host.name)
         let certificate = try ca.sign(
-            request, as: .client(identity.commonName, organizations: HostIdentity.groups(ofUID: host.uid)),
+            request, as: .client(identity.commonName, organizations: HostIdentity.groups(ofUID: host.installationUID)),
             now: time.now,
             validity: Self.certificateValidity, random: random)
         let end = try CertificateInfo(pem: certificate).validity.notAfter
@@ -439,7 +439,7 @@ public struct RegistrationHandler: RequestHandler {
             throw StatusError(.unauthorized, "this request requires the certificate of a registered host")
         }
         let host = try await client.find(EdgeHost.self, namespace: identity.namespace, name: identity.name)
-        let isKnown = host.map { $0.isRevoked || HostIdentity.isUser(user, hostWithUID: $0.uid) } ?? false
+        let isKnown = host.map { $0.isRevoked || HostIdentity.isUser(user, hostWithUID: $0.installationUID) } ?? false
         guard isKnown else {
             // Not `forbidden`, so that the host registers again.
             throw StatusError(

@@ -47,6 +47,9 @@ final class HostContent: Sendable {
             edgeHost.isAuthorized(as: user)
         else { return false }
         if edgeHost.assignedTask?.target?.osDigest == requested.reference.description { return true }
+        if requested.repository == .installers(of: host.namespace) {
+            return edgeHost.annotation(EdgeHost.servedInstallerAnnotation) == requested.reference.description
+        }
         if let name = edgeHost.restoreRequest?.snapshotName, requested.repository == .snapshot(name, of: host.namespace)
         {
             // A host may report any digest, but only the hub calls a snapshot in its registry stored.

@@ -69,7 +69,7 @@ extension RequestHead {
             return request
         }
         request.cookies = cookies
-        for name in isForRegistry ? ["range", "content-range", "cache-control"] : [] {
+        for name in isForRegistry ? ["range", "content-range", "cache-control"] : ["range"] {
             if let value = fields.first(name: name) { request.fields.append((name, value)) }
         }
         return request

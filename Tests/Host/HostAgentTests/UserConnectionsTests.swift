@@ -20,10 +20,13 @@ struct UserConnectionsTests {
         }
         let hub = host.hub
         _ = try await hub.register()
+        let record = StateStore(directory: "/var/lib/corbel", files: host.files)
         let connections = UserConnections(
             host: EdgeHost.key(namespace: "default", name: TestHost.name),
-            record: StateStore(directory: "/var/lib/corbel", files: host.files), effects: host.effects, hub: hub,
-            access: host.site, logger: host.logger)
+            record: record, effects: host.effects, hub: hub, access: host.site,
+            neighbours: NeighbourServices(
+                address: "", record: record, effects: host.effects, hub: hub, logger: host.logger),
+            logger: host.logger)
         await connections.serve(cluster: "shop", id: "abc")
         return host
     }

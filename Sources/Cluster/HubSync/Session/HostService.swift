@@ -10,6 +10,10 @@ public enum HostService: Sendable, Hashable {
     case diagnosis
     /// Starts one of the units of a ``HostDiagnosis``. Sends nothing, or why that has failed.
     case start(unit: String)
+    /// Receives a ``PowerRequest`` for a neighbour, and sends `{"power": STATE}`.
+    case power
+    /// Receives a list of machines, and serves their installers until the connection ends.
+    case install
 
     /// - Throws: `badRequest`, which names the parameter.
     public init(json: JSONValue) throws(StatusError) {
@@ -18,7 +22,10 @@ public enum HostService: Sendable, Hashable {
         case "journal": self = .journal(try JournalQuery { json[$0]?.stringValue })
         case "diagnosis": self = .diagnosis
         case "start": self = .start(unit: json["unit"]?.stringValue ?? "")
-        default: throw StatusError(.badRequest, "the service must be shell, journal, diagnosis or start")
+        case "power": self = .power
+        case "install": self = .install
+        default:
+            throw StatusError(.badRequest, "the service must be shell, journal, diagnosis, start, power or install")
         }
     }
 
@@ -30,6 +37,8 @@ public enum HostService: Sendable, Hashable {
             for (name, value) in query.parameters { json[name] = .string(value) }
             return json
         case .diagnosis: return ["name": "diagnosis"]
+        case .power: return ["name": "power"]
+        case .install: return ["name": "install"]
         case .start(let unit): return ["name": "start", "unit": .string(unit)]
         }
     }

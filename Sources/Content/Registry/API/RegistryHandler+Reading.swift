@@ -9,7 +9,12 @@ extension RegistryHandler {
         guard let size = try await source.size(ofBlob: digest, in: repository) else {
             throw RegistryError.unknownBlob(digest, in: repository)
         }
-        let range = try Self.range(request.header("range") ?? "", size: size)
+        let range = request.byteRange(size: size)
+        guard range?.isEmpty != true else {
+            throw RegistryError(
+                416, .sizeInvalid, "Range: \(request.header("range") ?? "") selects none of the blob's \(size) bytes",
+                fields: [("content-range", "bytes */\(size)")])
+        }
         let chunks: ByteStream =
             request.method == "HEAD" || size == 0
             ? .empty : try await source.readBlob(digest, in: repository, range: range ?? 0..<size)
@@ -25,24 +30,6 @@ extension RegistryHandler {
             content.fields.append(("content-range", "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(size)"))
         }
         return .content(content)
-    }
-
-    /// Returns the bytes that the header `Range` selects; `nil` if it is not a single range, in which case the whole
-    /// blob is sent (RFC 9110, section 14.2).
-    private static func range(_ header: String, size: Int64) throws -> Range<Int64>? {
-        guard let match = header.wholeMatch(of: /bytes=([0-9]{0,18})-([0-9]{0,18})/) else { return nil }
-        let (start, end): (Int64, Int64)
-        switch (Int64(match.1), Int64(match.2)) {
-        case (nil, nil): return nil
-        case (nil, let suffix?): (start, end) = (max(0, size - suffix), size)
-        case (let first?, let last): (start, end) = (first, min(size, (last ?? size) + 1))
-        }
-        guard start < end else {
-            throw RegistryError(
-                416, .sizeInvalid, "Range: \(header) selects none of the blob's \(size) bytes",
-                fields: [("content-range", "bytes */\(size)")])
-        }
-        return start..<end
     }
 
     func manifest(_ reference: ManifestReference, in repository: Repository) async throws -> APIResponse {

@@ -16,6 +16,7 @@ struct UserConnections: Sendable {
     let effects: HostEffects
     let hub: HubLink
     let access: SiteAccess
+    let neighbours: NeighbourServices
     let logger: Logger
 
     /// Opens this host's end of the connection that the hub has offered, and forwards it until it ends.
@@ -40,6 +41,8 @@ struct UserConnections: Sendable {
                 try await HostShell(record: record, effects: effects, logger: logger).serve(user, of: name)
             case .journal(let query): try await JournalReader(query: query, effects: effects).serve(user)
             case .diagnosis: try await user.sendAll(diagnostics.diagnosis().json.encoded)
+            case .power: try await neighbours.switchPower(for: user)
+            case .install: try await neighbours.install(for: user)
             case .start(let unit):
                 logger.notice("starting a unit at a user's request", metadata: ["unit": "\(unit)"])
                 try await user.sendAll(Array(diagnostics.failure(toStart: unit).utf8))

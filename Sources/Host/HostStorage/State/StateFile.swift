@@ -22,6 +22,8 @@ public enum StateFile: String, CaseIterable, Sendable {
     case siteProperties = "site-properties.json"
 
     case content
+    /// The installer that the host serves to other machines.
+    case installers
     case trustedKeys = "trusted-keys"
     case localUI = "local-ui"
     case shellBan = "shell-forbidden"
@@ -49,7 +51,9 @@ public enum StateFile: String, CaseIterable, Sendable {
         case .identity, .snapshots, .archives, .restore, .drill, .local, .snapshotDestination, .snapshotScratch,
             .history, .siteProperties:
             .hub
-        case .content, .trustedKeys, .localUI, .shellBan, .clock, .trialBoot, .resetRequest, .resetResult: .machine
+        case .content, .installers, .trustedKeys, .localUI, .shellBan, .clock, .trialBoot, .resetRequest,
+            .resetResult:
+            .machine
         }
     }
 

@@ -12,6 +12,7 @@ extension SiteGateway {
     private static let shellCheckInterval = Duration.seconds(2)
 
     func connect(_ request: APIRequest, to name: String, of key: ObjectKey) async throws -> APIResponse {
+        if name == "forget-key" { return try await forgetKey(of: key, request) }
         var json: JSONValue = [:]
         for (name, value) in request.query where !value.isEmpty { json[name] = .string(value) }
         (json["name"], json["user"]) = (.string(name), .string(request.user.name))
@@ -20,15 +21,23 @@ extension SiteGateway {
             switch service {
             case .shell: ("create", "shell")
             case .journal, .diagnosis: ("get", "log")
-            case .start: ("patch", "")
+            case .start, .power, .install: ("patch", "")
             }
         let check: SiteConnectionHandler.AccessCheck = { await refusal(verb, subresource, of: key, for: $0) }
         if let error = await check(request.user) { throw error }
         let host = EdgeHost(try await client.get(key))
         if case .shell = service { return try await shell(on: host, request, check: check) }
+        if case .power = service { return try await power(json, of: host, request, check: check) }
 
         let agent = try await connections.open(service, of: key, for: request.user.name)
         return try connections.accept(request, about: key, check: check) { user in
+            if case .install = service {
+                record("started to install machines", on: host, by: request.user)
+                return try await runTogether([
+                    { try await agent.send(contentsOf: user.received) },
+                    { try await user.send(contentsOf: agent.received) },
+                ])
+            }
             guard case .start(let unit) = service else { return try await user.send(contentsOf: agent.received) }
             guard let failure = try await agent.received.first(where: { _ in true }) else {
                 return record("started the unit \(unit)", on: host, by: request.user)
@@ -104,7 +113,7 @@ extension SiteGateway {
         return .seconds(60 * cluster.hostShell.timeLimitMinutes)
     }
 
-    private func record(_ action: String, on host: EdgeHost, by user: UserInfo) {
+    func record(_ action: String, on host: EdgeHost, by user: UserInfo) {
         guard let cluster = host.consumerCluster else { return }
         let key = EdgeCluster.key(namespace: host.namespace, name: cluster)
         timeline.record(actionOf: user.name, "\(action) on \(host.name)", in: key)

@@ -23,7 +23,7 @@ public struct APIRequest: Sendable {
     public var body: [UInt8]
     /// A body of any length, in place of ``body``. The client waits until the handler reads it.
     public var streamedBody: StreamedBody?
-    /// The header fields `range`, `content-range` and `cache-control` of a request to the registry.
+    /// The header field `range`, and in a request to the registry also `content-range` and `cache-control`.
     public var fields: [(name: String, value: String)] = []
     public var user: UserInfo
     /// The identity to impersonate, from the `Impersonate-*` headers. ``ImpersonationHandler`` applies or rejects it.

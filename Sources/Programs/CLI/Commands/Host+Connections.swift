@@ -111,7 +111,7 @@ extension Host {
 }
 
 extension Connection {
-    fileprivate func connect(
+    func connect(
         to service: String, of host: String, _ parameters: [(name: String, value: String)], _ context: CommandContext
     ) async throws -> ByteConnection {
         context.progress.status("… connecting to \(host)")

@@ -10,7 +10,7 @@ import ResourceClient
 /// `corbel host`.
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List, approve, inspect, restart, reset, maintain and revoke hosts.",
+        abstract: "List, install, approve, inspect, restart, reset, maintain and revoke hosts.",
         discussion: """
             A host that registers with a token is approved automatically, unless the token was created with \
             --no-approve. A host without a token is approved by the name and the pairing code on its screen.
@@ -26,7 +26,7 @@ struct Host: ParsableCommand {
             """,
         subcommands: [
             List.self, ApproveHost.self, Logs.self, Journal.self, Shell.self, Restart.self, Reset.self, Maintain.self,
-            SetSystem.self,
+            SetSystem.self, Power.self, Install.self,
             RevokeHost.self,
         ])
 

@@ -57,14 +57,7 @@ struct InstallerCommand: ParsableCommand {
         @Option(help: ArgumentHelp("The file to write, which must not exist.", valueName: "file"), completion: .file())
         var out: String
 
-        @Option(help: ArgumentHelp("The stored installer. (default: the newest)", valueName: "name"))
-        var installer: String?
-
-        @Option(
-            name: .customLong("hub-url"),
-            help: ArgumentHelp("The hub's URL, as hosts reach it. (default: that of the kubeconfig)", valueName: "url"))
-        var hubURL: String?
-
+        @OptionGroup var source: InstallerOptions
         @OptionGroup(title: "Registration token") var token: TokenOptions
         @OptionGroup(title: "Site") var site: SiteOptions
 
@@ -75,19 +68,9 @@ struct InstallerCommand: ParsableCommand {
             }
             let settings = try await site.userData(in: context)
             try await context.connected(options) { connection in
-                let (project, stored) = (connection.namespace, try await chosen(at: connection))
+                let (project, stored) = (connection.namespace, try await source.chosen(at: connection))
                 let secret = RegistrationSecret(from: context.random)
-                let hub: JSONValue = [
-                    "url": .string(try await url(of: connection)), "ca": .string(try await connection.hubCA()),
-                    "token": .string(secret.text),
-                ]
-                let userData = HostUserData.merging(
-                    settings, over: ["corbel": ["project": .string(project), "hub": hub]])
-                let problems = HostUserData.check(userData).problems.map(\.description)
-                guard problems.isEmpty else {
-                    throw UserFacingError(
-                        "the site's settings are invalid", problems: problems, hint: "correct the options")
-                }
+                let userData = try await source.userData(settings, token: secret, at: connection)
                 let stream = try await stored.stream(
                     userData: userData, trustedKeys: try await connection.client.imageKeys(of: project),
                     from: connection.registry, project: project)
@@ -107,39 +90,6 @@ struct InstallerCommand: ParsableCommand {
                 context.terminal.writeResult(options.output.render(json, text: out + "\n"))
             }
             return 0
-        }
-
-        private func chosen(at connection: Connection) async throws -> StoredInstaller {
-            let all = try await connection.registry.installers(of: connection.namespace)
-            if let found = all.first(where: { installer == nil || $0.name == installer }) { return found }
-            throw UserFacingError(
-                "the project \(connection.namespace) has no installer" + (installer.map { " \($0)" } ?? ""),
-                hint: all.isEmpty ? "`corbel init` creates one" : "it has \(all.map(\.name).joined(separator: ", "))")
-        }
-
-        private func url(of connection: Connection) async throws -> String {
-            let url = hubURL ?? connection.server
-            // The check of the user data reports a URL that is not one.
-            guard let host = ServerURL(url)?.host.lowercased() else { return url }
-            func isRemote(_ name: String) -> Bool {
-                !["localhost", "::1", "0.0.0.0", "::"].contains(name) && !name.hasPrefix("127.")
-            }
-            guard isRemote(host) else {
-                throw UserFacingError(
-                    "hosts cannot reach the hub at \(url)",
-                    hint:
-                        "start the hub with --listen 0.0.0.0:7443 --tls-san NAME, and pass --hub-url https://NAME:7443")
-            }
-            let names = try await connection.client.document(CAHandler.path + "?names=1")["names"]?.stringList ?? []
-            let wildcard = "*" + String(host.drop { $0 != "." })
-            guard names.contains(where: { [host, wildcard].contains($0.lowercased()) }) else {
-                let others = Set(names.filter(isRemote)).sorted().joined(separator: " or ")
-                throw UserFacingError(
-                    "hosts would not trust the hub as \(host), because that name is not in the hub's certificate",
-                    hint: "restart the hub with `--tls-san \(host)`"
-                        + (others.isEmpty ? "" : ", or use \(others) in --hub-url"))
-            }
-            return url
         }
 
         /// The file appears only when it is complete, and only its owner can read it.
