@@ -31,10 +31,13 @@ help:
 install-%:
 	@Tools/install $*
 
-# With QUICK_BUILD=1, the debug build has no debug information, and the dependencies are compiled like
-# Corbel's own modules (docs/decisions/whole-module-builds.md). A change of this setting builds everything again.
+# With QUICK_BUILD=1, the debug build has no debug information and hardly an index, and the dependencies are compiled
+# like Corbel's own modules (docs/decisions/whole-module-builds.md). A change of this setting builds everything again.
 WHOLE_MODULES := -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo
-DEBUG_OPTIONS := $(if $(QUICK_BUILD),-debug-info-format none $(WHOLE_MODULES:%=-Xswiftc %))
+ifdef QUICK_BUILD
+DEBUG_OPTIONS := -debug-info-format none --disable-index-store $(WHOLE_MODULES:%=-Xswiftc %)
+export TEST_INDEX := $(CURDIR)/.build/$(shell uname -m)-unknown-linux-gnu/debug/index/store
+endif
 
 # CORBEL and CORBEL_AGENT name programs to use instead of the debug build.
 debug-corbel: $(if $(CORBEL),,install-build)
@@ -70,10 +73,11 @@ test: debug-tests ## everything that needs no cluster, no virtual machine and no
 	$(FUZZ_PYTHON) -W ignore::ResourceWarning -m unittest test_survival
 	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
 
+# The linter uses the cores that the build leaves idle.
 check: install-test ## formatting, layering and style rules
-	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
-	swift test $(DEBUG_OPTIONS) --filter ArchitectureTests
+	nice -n 19 swift format lint --strict --recursive --parallel $(SWIFT_FILES) & \
+	swift test $(DEBUG_OPTIONS) --filter ArchitectureTests; wait $$!
 
 docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 $(PYTHONS)/Docs/bin/python -B -m mkdocs build
@@ -89,6 +93,7 @@ NEEDS.vm-worker := machines
 NEEDS.snapshots := s3
 NEEDS.disaster := s3
 NEEDS.terraform := tofu
+NEEDS.fencing := redfish
 $(foreach name,local-ui local-cluster local-operations appliance on-call virtual-machines,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
@@ -97,7 +102,8 @@ E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) d
 e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and SCENARIO=--list lists them
 	@$(if $(E2E_STEPS),$(AS_ROOT),$(WITH_TOOLS)) \
 	    CORBEL_DISTRIBUTION='$(DISTRIBUTION)' CORBEL_BINARY='$(BINARY)' CORBEL_KUBERNETES='$(KUBERNETES)' \
-	    $(if $(filter browser,$(NEEDS)),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO)
+	    $(if $(filter browser,$(NEEDS)),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO) \
+	    $(if $(IMAGES_ONLY),--images-only)
 
 # What every scenario downloads. It needs none of Corbel's programs, and so can run beside their build.
 lab-cache: install-lab

@@ -37,6 +37,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all usual ones)")
     parser.add_argument("--list", action="store_true", help="list the scenarios")
     parser.add_argument("--json", action="store_true", help="list them for `make qualify`")
+    parser.add_argument("--images-only", action="store_true", help="only build the images that the scenarios need")
     options = parser.parse_args()
     if options.json:
         print(json.dumps([describe(name) for name in SCENARIOS]))
@@ -57,6 +58,10 @@ def main() -> int:
             raise LabError(f"only kubeadm can run {', '.join(unfit)}")
         print(f"not run, since they are written for kubeadm: {' '.join(unfit)}")
         names = [name for name in names if name not in unfit]
+    if options.images_only:
+        for name in names:
+            build_images(SCENARIOS[name])
+        return 0
     failed = [name for name in names if not passes(name)]
     if failed:
         print(f"failed: {' '.join(failed)}")
@@ -71,17 +76,22 @@ def describe(name: str) -> dict:
     }
 
 
+def build_images(module) -> systems.Kubernetes:
+    """Builds those that are not in the cache, and returns the Kubernetes that the scenario starts with."""
+    programs.helm()
+    for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
+        systems.system(**arguments)
+    for version in getattr(module, "KUBERNETES_IMAGES", []):
+        systems.kubernetes(version)
+    return systems.kubernetes(runtime=not getattr(module, "STARTS_WITH_OS_RUNTIME", False))
+
+
 def passes(name: str) -> bool:
     module, directory = SCENARIOS[name], RUNS / name
     print(f"{name}: {module.__doc__.splitlines()[0]}")
     # The lab has no route to the package archives.
     print("         building images", flush=True)
-    programs.helm()
-    for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
-        systems.system(**arguments)
-    first = systems.kubernetes(runtime=not getattr(module, "STARTS_WITH_OS_RUNTIME", False))
-    for version in getattr(module, "KUBERNETES_IMAGES", []):
-        systems.kubernetes(version)
+    first = build_images(module)
 
     def in_lab(groups: list[Path]) -> int:
         with Lab(directory, groups) as lab:

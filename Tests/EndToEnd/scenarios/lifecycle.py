@@ -1,4 +1,4 @@
-"""One cluster is provisioned, takes an OS upgrade, gains and loses a worker, and returns to a snapshot. CI runs it."""
+"""One cluster is provisioned, returns to a snapshot, grows, loses a worker, and takes an OS upgrade. CI runs it."""
 
 import time
 
@@ -7,7 +7,7 @@ import etcd
 import recovery
 from lab import systems
 from lab.lab import control_plane, edge_cluster, pool
-from scenario import NEXT_SYSTEM, Scenario
+from scenario import NEXT_SYSTEM, PROVISIONING, Scenario
 from scenarios.provision import check_cluster
 
 SYSTEMS = [NEXT_SYSTEM]
@@ -15,15 +15,21 @@ SYSTEMS = [NEXT_SYSTEM]
 
 def run(test: Scenario):
     lab, system = test.lab, systems.system(**NEXT_SYSTEM)
-    hosts = test.provision()
-    check_cluster(test, hosts)
+    *hosts, worker = test.start_hosts(4)
+    # With one host, a restore takes a third of the time. The scenario `restore` has three.
+    test.create_cluster([control_plane(hosts[:1])])
+    uid = recovery.create_application(test)
+    snapshot = recovery.take_snapshot(test)
+    lab.site.kubectl("delete", "namespace", recovery.NAMESPACE)
+    recovery.expect_completed(test, recovery.start(test, snapshot), uid)
+    lab.site.kubectl("delete", "namespace", recovery.NAMESPACE, "--wait=false")
 
-    [worker] = test.start_hosts(1)
     for workers in [[worker], []]:
-        test.say(f"{worker.name} is {'added to' if workers else 'removed from'} the cluster")
+        test.say(f"the cluster is to have the hosts {', '.join(checks.names(hosts + workers))}")
         lab.hub.apply(edge_cluster([control_plane(hosts), pool("workers", "worker", workers)]))
-        test.expect_green(checks.names(hosts + workers))
+        test.expect_green(checks.names(hosts + workers), PROVISIONING)
         checks.expect_web(test, workers)
+    check_cluster(test, hosts)
     checks.expect_free(test, [worker])
     checks.expect_reset(test, worker)
     worker.cut_power()
@@ -34,10 +40,4 @@ def run(test: Scenario):
         test.expect_green(checks.names(hosts))
     test.expect_system(hosts, system, "B")
     test.check_rebooted_in_turn(hosts, since=start)
-
-    uid = recovery.create_application(test)
-    snapshot = recovery.take_snapshot(test)
-    lab.site.kubectl("delete", "namespace", recovery.NAMESPACE)
-    recovery.expect_completed(test, recovery.start(test, snapshot), uid)
-    test.expect_green(checks.names(hosts))
     etcd.expect_members(test, hosts)
