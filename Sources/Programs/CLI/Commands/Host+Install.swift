@@ -26,7 +26,7 @@ extension Host {
                 own DHCP server. One without gets a virtual CD from its management controller. A machine whose \
                 EdgeHost has `spec.bmc` is restarted for you, which needs --via; switch the others on yourself.
 
-                  corbel host install host-4=00:00:5e:00:53:04 host-5=00:00:5e:00:53:05 --via host-1
+                  corbel host install host-4=00:00:5e:00:53:04 --via host-1
                 To erase a host, and install it again under its name:
                   corbel host install host-2 --via host-1 --confirm host-2
                 """)
