@@ -8,8 +8,8 @@ extension FileDescriptor {
     }
 
     /// Makes the names in a directory durable: a new file is only safe once its directory entry is.
-    static func synchronize(directory: FilePath) throws {
-        let descriptor = try open(directory, .readOnly, options: [.directory, .closeOnExec])
+    static func synchronize(directory: AbsolutePath) throws {
+        let descriptor = try open(directory.string, .readOnly, options: [.directory, .closeOnExec])
         try descriptor.closeAfter { try descriptor.synchronize() }
     }
 }

@@ -24,7 +24,7 @@ final class LinuxDevice: BlockDevice {
     private let descriptor: Mutex<FileDescriptor?>
 
     init(_ path: FilePath, _ access: DeviceAccess) throws {
-        guard let type = try LinuxFiles.status(at: path, followingLinks: true)?.type else {
+        guard let type = try LinuxFiles.status(at: AbsolutePath(path.string), followingLinks: true)?.type else {
             throw Errno.noSuchFileOrDirectory
         }
         guard type == .blockSpecial || type == .regular else {

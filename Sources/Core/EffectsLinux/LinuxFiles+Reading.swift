@@ -5,8 +5,8 @@ import SystemPackage
 
 extension LinuxFiles {
     /// Reads to the end instead of by size, since the files of `/proc` report a size of zero.
-    static func content(of path: FilePath, limit: Int) throws -> [UInt8] {
-        let descriptor = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
+    static func content(of path: AbsolutePath, limit: Int) throws -> [UInt8] {
+        let descriptor = try FileDescriptor.open(path.string, .readOnly, options: [.closeOnExec, .nonBlocking])
         return try descriptor.closeAfter {
             var content: [UInt8] = []
             var chunk = [UInt8](repeating: 0, count: min(limit, 1 << 16) + 1)
@@ -21,8 +21,8 @@ extension LinuxFiles {
         }
     }
 
-    static func content(of path: FilePath, at offset: Int64, count: Int) throws -> [UInt8] {
-        let descriptor = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
+    static func content(of path: AbsolutePath, at offset: Int64, count: Int) throws -> [UInt8] {
+        let descriptor = try FileDescriptor.open(path.string, .readOnly, options: [.closeOnExec, .nonBlocking])
         return try descriptor.closeAfter {
             var content = [UInt8](repeating: 0, count: count)
             var done = 0
@@ -39,14 +39,13 @@ extension LinuxFiles {
         }
     }
 
-    static func entry(at path: FilePath) throws -> FileEntry? {
+    static func entry(at path: AbsolutePath) throws -> FileEntry? {
         guard let stat = try status(at: path, followingLinks: false) else { return nil }
-        // In debug builds, the assertions of `lastComponent` would take a fifth of an idle agent's processor time.
-        return FileEntry(name: String(path.string.split(separator: "/").last ?? "/"), stat)
+        return FileEntry(name: path.name.isEmpty ? "/" : path.name, stat)
     }
 
-    static func entries(of directory: FilePath) throws -> [FileEntry] {
-        let descriptor = try FileDescriptor.open(directory, .readOnly, options: [.directory, .closeOnExec])
+    static func entries(of directory: AbsolutePath) throws -> [FileEntry] {
+        let descriptor = try FileDescriptor.open(directory.string, .readOnly, options: [.directory, .closeOnExec])
         return try descriptor.closeAfter {
             try descriptor.entryNames().compactMap { name in
                 var stat = Glibc.stat()
@@ -60,26 +59,26 @@ extension LinuxFiles {
         }.sorted { $0.name < $1.name }
     }
 
-    static func freeBytes(at path: FilePath) throws -> Int64 {
+    static func freeBytes(at path: AbsolutePath) throws -> Int64 {
         let statistics = try fileSystem(of: path)
         return Int64(clamping: statistics.f_bavail) * Int64(clamping: statistics.f_frsize)
     }
 
-    static func totalBytes(at path: FilePath) throws -> Int64 {
+    static func totalBytes(at path: AbsolutePath) throws -> Int64 {
         let statistics = try fileSystem(of: path)
         return Int64(clamping: statistics.f_blocks) * Int64(clamping: statistics.f_frsize)
     }
 
-    private static func fileSystem(of path: FilePath) throws -> statvfs {
+    private static func fileSystem(of path: AbsolutePath) throws -> statvfs {
         var statistics = statvfs()
         try Errno.check { statvfs(path.string, &statistics) }
         return statistics
     }
 
     /// Returns the status of the path; `nil` if it does not exist.
-    static func status(at path: FilePath, followingLinks: Bool) throws -> Stat? {
+    static func status(at path: AbsolutePath, followingLinks: Bool) throws -> Stat? {
         do {
-            return try path.stat(followTargetSymlink: followingLinks)
+            return try path.string.withCString { try Stat($0, followTargetSymlink: followingLinks) }
         } catch Errno.noSuchFileOrDirectory, Errno.notDirectory {
             return nil
         }

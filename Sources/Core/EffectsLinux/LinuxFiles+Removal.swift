@@ -3,18 +3,18 @@ import Glibc
 import SystemPackage
 
 extension LinuxFiles {
-    static func removeTree(at path: FilePath) throws {
-        guard let name = path.lastComponent, name.kind == .regular else {
+    static func removeTree(at path: AbsolutePath) throws {
+        guard path.isEntry else {
             throw EffectError(.invalid, "cannot remove \(path): it is not an entry of a directory")
         }
         let parent: FileDescriptor
         do {
-            parent = try .open(path.removingLastComponent(), .readOnly, options: [.directory, .closeOnExec])
+            parent = try .open(path.parent.string, .readOnly, options: [.directory, .closeOnExec])
         } catch Errno.noSuchFileOrDirectory, Errno.notDirectory {
             return
         }
         try parent.closeAfter {
-            let removal = try parent.removeEntry(Array(name.string.utf8CString), emptiesMount: true)
+            let removal = try parent.removeEntry(Array(path.name.utf8CString), emptiesMount: true)
             if removal != .absent { try parent.synchronize() }
         }
     }

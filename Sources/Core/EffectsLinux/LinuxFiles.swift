@@ -1,5 +1,4 @@
 public import Effects
-import SystemPackage
 
 /// The files of this machine.
 ///
@@ -58,7 +57,10 @@ public struct LinuxFiles: FileStore {
     }
 
     public func rename(_ path: String, to other: String) async throws {
-        let target = FilePath(other)
+        guard other.hasPrefix("/"), !other.utf8.contains(0) else {
+            throw EffectError(.invalid, "cannot rename \(path) to \(other): that path is not absolute")
+        }
+        let target = AbsolutePath(other)
         try await perform("rename", path) { try Self.move($0, to: target) }
     }
 
@@ -71,13 +73,13 @@ public struct LinuxFiles: FileStore {
     }
 
     private func perform<Value: Sendable>(
-        _ action: String, _ path: String, _ body: @escaping @Sendable (FilePath) throws -> Value
+        _ action: String, _ path: String, _ body: @escaping @Sendable (AbsolutePath) throws -> Value
     ) async throws -> Value {
         guard path.hasPrefix("/"), !path.utf8.contains(0) else {
             throw EffectError(.invalid, "cannot \(action) \(path): the path is not absolute")
         }
         return try await BlockingWork.run {
-            try EffectError.mapping(action, path) { try body(FilePath(path)) }
+            try EffectError.mapping(action, path) { try body(AbsolutePath(path)) }
         }
     }
 }

@@ -154,7 +154,8 @@ struct LinuxFilesTests {
     func appendRollsBackIfDirectorySyncFails() async throws {
         // This path has no directory part that could be synchronized.
         #expect(throws: (any Error).self) {
-            try LinuxFiles.extend(".corbel-append-test", by: Array("a\n".utf8), mode: 0o600, isDurable: false)
+            try LinuxFiles.extend(
+                AbsolutePath(".corbel-append-test"), by: Array("a\n".utf8), mode: 0o600, isDurable: false)
         }
         let path = "/proc/self/cwd/.corbel-append-test"
         let size = try await files.entry(at: path)?.size
