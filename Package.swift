@@ -610,6 +610,7 @@ let package = Package(
                 "TestSupport",
             ]),
         tests("Host/LocalUITests", ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", "PKI", logging]),
+        tests("Host/NetworkInstallTests", ["APICore", "ContentStore", "OCI", "NetworkInstall"]),
         tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
             "Hub/ConsoleTests",

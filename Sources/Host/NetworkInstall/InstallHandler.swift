@@ -42,7 +42,8 @@ struct InstallHandler: RequestHandler, Authenticator {
         var content = APIResponse.Content(contentType: "application/vnd.efi-iso", length: Int64(range.count)) { _ in
             try await chunks?.nextChunk() ?? []
         }
-        content.fields = [("accept-ranges", "bytes")]
+        // Without the second field, iPXE opens a connection for each of its thousands of reads.
+        content.fields = [("accept-ranges", "bytes"), ("connection", "keep-alive")]
         if part != nil {
             content.status = 206
             content.fields.append(("content-range", "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(size)"))
