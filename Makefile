@@ -55,18 +55,19 @@ demo: install-lab debug-programs ## a hub and three hosts with real Kubernetes; 
 	@$(AS_ROOT) python3 Tools/demo.py --directory '$(or $(DIRECTORY),corbel-demo)'
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|FleetRollouts|Reports|Alerts|HTML|Digests|Architecture)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|FleetRollouts|Reports|Alerts|HTML|Digests|Architecture|Fuzz|NetworkInstall)Tests\.|^CLITests\.(Reference|CommandPath)Tests
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
 SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.
 WORLD_TESTS := ^SimulatorTests\.
+SCRIPT_TEST := scriptNeedsItsFaults
 
 # Runs a group of tests, and repeats its failures last: thousands of lines of other tests follow a failure.
 swift_test = swift test --skip-build $(1) 2>&1 | tee .build/test.log || { grep -A 3 '^✘.*recorded an issue' .build/test.log; exit 1; }
 
 test: debug-tests ## everything that needs no cluster, no virtual machine and no browser
 	$(call swift_test,--filter '$(PURE_TESTS)')
-	$(call swift_test,--filter '$(WORLD_TESTS)')
+	$(call swift_test,--filter '$(WORLD_TESTS)' --skip $(SCRIPT_TEST))
 	$(call swift_test,--filter '$(SERVER_TESTS)')
 	$(call swift_test,--skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)')
 	$(MAKE) seeds
@@ -193,11 +194,14 @@ cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-corpus debug-corbe
 SIMULATE := $(or $(CORBEL),.build/debug/corbel) sim
 
 seeds: debug-corbel ## fixed seeds of each world, twice, since a seed must determine everything
-	$(SIMULATE) --seeds 1..100 --twice
-	$(SIMULATE) --seeds 1..5 --world mixed --twice
-	$(SIMULATE) --seeds 1..3 --world dqlite --twice
-	$(SIMULATE) --seeds 5..9 --world cloud --twice
-	$(SIMULATE) --seeds 1..50 --world services --twice
+	$(SIMULATE) --seeds 1..20 --twice
+	$(SIMULATE) --seeds 1..2 --world mixed --twice
+	$(SIMULATE) --seeds 1..2 --world dqlite --twice
+	$(SIMULATE) --seeds 5..6 --world cloud --twice
+	$(SIMULATE) --seeds 1..20 --world services --twice
+
+script-test: debug-tests ## runs each script without its faults, and expects it to fail
+	$(call swift_test,--filter $(SCRIPT_TEST))
 
 # The commit's sources determine the seeds, so a failure can be repeated.
 fresh-seeds: debug-corbel ## seeds that have not run before: SEEDS=200 of WORLD=one

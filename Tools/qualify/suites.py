@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from lab.shell import PROJECT, LabError, run
 
 # The number of fresh seeds of each world. A seed of `mixed` or `dqlite` has five clusters.
-WORLDS = {"one": 400, "mixed": 40, "dqlite": 40, "cloud": 100}
+WORLDS = {"one": 400, "mixed": 40, "dqlite": 40, "cloud": 100, "services": 400}
 # The tests of power cuts replay what two tests of the other files have recorded.
 TOGETHER = ["install", "rollback", "power_cuts"]
 
@@ -31,7 +31,8 @@ def all_suites() -> list[Suite]:
         *map(_target, ["check", "docs", "test"]),
         *(Suite(f"simulator/{world}", ("make", "fresh-seeds", f"WORLD={world}", f"SEEDS={seeds}"))
           for world, seeds in WORLDS.items()),
-        *map(_target, ["lab-test", "conformance", "store-test-long", "provider-test", "fuzz-parsers", "fuzz-hub"]),
+        *map(_target, ["script-test", "lab-test", "conformance", "store-test-long", "provider-test"]),
+        *map(_target, ["fuzz-parsers", "fuzz-hub"]),
         *_scenarios(),
         *map(_target, ["browser-test", "e2e-minors", "scan"]),
         *_machines(),

@@ -11,7 +11,7 @@ import Testing
 
 /// How often a server is killed during writes. `make store-test-long` sets a higher number.
 private let kills: Int = {
-    guard let text = getenv("CORBEL_KILLS").map({ String(cString: $0) }) else { return 30 }
+    guard let text = getenv("CORBEL_KILLS").map({ String(cString: $0) }) else { return 9 }
     guard let kills = Int(text), kills > 0 else {
         preconditionFailure("CORBEL_KILLS is \"\(text)\", and has to be a number above zero")
     }

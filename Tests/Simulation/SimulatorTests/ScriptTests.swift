@@ -122,23 +122,32 @@ struct ScriptTests {
         #expect(result.violations.map(\.invariant) == [ScriptProgress.invariant])
     }
 
-    @Test("Each script ends with its recorded outcome, and fails without its faults", arguments: files)
-    func scriptHasRecordedOutcome(file: String) throws {
+    private func read(_ file: String) throws -> (script: Script, world: SimulationConfiguration, outcome: [String]?) {
         let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
         let parts = text.split(separator: "---\n", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        let outcome = parts.last?.split(separator: "\n").map(String.init)
         let world = SimulationWorld(rawValue: String(file.prefix { $0 != "/" }))?.configuration ?? .one
-        var script = try Script(parsing: parts[0])
+        return (try Script(parsing: parts[0]), world, parts.last?.split(separator: "\n").map(String.init))
+    }
+
+    @Test("Each script ends with its recorded outcome", arguments: files)
+    func scriptHasRecordedOutcome(file: String) throws {
+        let (script, world, outcome) = try read(file)
         let result = Simulation(script, configuration: world).run()
         #expect(result.violations.isEmpty, "\(result.violations)")
         #expect(result.outcome == outcome, "\(result.outcome.joined(separator: "\n"))")
+    }
 
-        guard script.entries.contains(where: \.isFault) else { return }
+    /// This tests the scripts rather than Corbel, so `make script-test` runs it, and not `make test`.
+    @Test("Each script fails without its faults", arguments: files)
+    func scriptNeedsItsFaults(file: String) throws {
+        let (original, world, _) = try read(file)
+        guard original.entries.contains(where: \.isFault) else { return }
+        var script = original
         script.entries.removeAll(where: \.isFault)
-        let faultless = Simulation(script, configuration: world).run()
         #expect(
-            faultless.violations.contains { $0.invariant == ScriptProgress.invariant },
-            "the script has to `expect` what its faults bring about")
+            Simulation(script, configuration: world).run().violations.contains {
+                $0.invariant == ScriptProgress.invariant
+            }, "the script has to `expect` what its faults bring about")
     }
 
     @Test("The scripts are found")
