@@ -91,6 +91,7 @@ qualify: install-roots ## every suite on one commit, with a report; takes ONLY=N
 # What scenarios need beyond the usual: groups of Tools/install.
 NEEDS.libvirt := libvirt machines
 NEEDS.vm-worker := machines
+NEEDS.vm-control-plane := machines
 NEEDS.snapshots := s3
 NEEDS.disaster := s3
 NEEDS.terraform := tofu

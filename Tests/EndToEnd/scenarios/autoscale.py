@@ -4,6 +4,7 @@ import json
 from types import SimpleNamespace
 
 import workload
+from emulated import profile
 from lab import systems
 from lab.api import field, is_ready, name
 from lab.containers import NGINX_IMAGE
@@ -11,7 +12,6 @@ from lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, control_plane, edge_clus
 from lab.network import HUB_ADDRESS
 from lab.provider import TEMPLATE, Certificates, Provider, connect
 from scenario import PROVISIONING, Scenario
-from scenarios.vm_worker import profile
 
 CONTROL, FIRST, SECOND = (f"{CLUSTER}-{host}" for host in ["control-plane-1", "virtual-1", "virtual-2"])
 

@@ -2,13 +2,13 @@
 
 import json
 
+from emulated import OLD, profile
 from lab import systems
 from lab.lab import CLUSTER, PROFILE, control_plane, edge_cluster, first_wait
 from lab.libvirt import Libvirt
 from lab.network import HUB_ADDRESS
 from lab.provider import TEMPLATE, Certificates, connect
 from scenario import PROVISIONING, Scenario
-from scenarios.vm_worker import OLD, profile
 
 # It needs an idle machine.
 ON_REQUEST = True
