@@ -128,7 +128,8 @@ public struct Redfish: Sendable {
             let drive = try await get(path)
             if drive.body["MediaTypes"]?.stringList?.contains(where: ["CD", "DVD"].contains) == true { return drive }
         }
-        throw StatusError(.invalid, "\(url.authority) has no virtual CD drive; check its licence, or use --mac")
+        throw StatusError(
+            .invalid, "\(url.authority) has no virtual CD drive; check its licence, or list the machine as NAME=MAC")
     }
 
     private func members(of collection: String?) async throws -> [String] {

@@ -22,6 +22,8 @@ public struct InstallServer: Sendable {
     private let time: any TimeSource
     private let random: any RandomSource
     private let logger: Logger
+    /// The share of the disk that the download leaves free. A host's etcd and pods use the same disk.
+    public var reservedShare = 0.2
 
     /// - Parameters:
     ///   - address: This machine's address in the network of the other machines.
@@ -81,10 +83,12 @@ public struct InstallServer: Sendable {
         let own = "\(directory)/\(file.digest.description.suffix(16))"
         if try await !files.exists(own) { try await files.remove(directory) }
         try await files.makeDirectory(own, mode: 0o700)
-        // A host's etcd and pods use the same disk.
-        let reserve = try await files.totalBytes(at: own) / 5
-        guard try await files.freeBytes(at: own) - reserve >= file.size else {
-            throw StatusError(.conflict, "\(address) has no room for the installer's \(file.size >> 20) MiB")
+        let reserve = Int64(Double(try await files.totalBytes(at: own)) * reservedShare)
+        let missing = file.size + reserve - (try await files.freeBytes(at: own))
+        guard missing <= 0 else {
+            throw StatusError(
+                .serviceUnavailable,
+                "\(address) has no room for the installer: free \(missing >> 20 + 1) MiB on the disk of \(directory)")
         }
         let store = Registry(directory: own, files: files, time: time, random: random)
         try await store.copy(file, from: source, in: repository, to: repository) { _, count in

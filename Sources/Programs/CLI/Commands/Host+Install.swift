@@ -207,10 +207,11 @@ private struct InstallRun: Sendable {
 
     private func serve(_ order: InstallOrder, report: @escaping @Sendable (InstallEvent) -> Void) async throws {
         if let listen {
-            let server = InstallServer(
+            var server = InstallServer(
                 address: listen, directory: context.absolute(".corbel-installer"), files: context.files,
                 commands: SubprocessRunner(), time: context.time, random: context.random,
                 logger: Logger(label: "corbel") { _ in SwiftLogNoOpLogHandler() })
+            server.reservedShare = 0
             return try await server.run(order, from: connection.registry, report: report)
         }
         try await allowInstaller(order.installer.file.digest.description)
