@@ -26,9 +26,11 @@ def profile(lab: Lab, system: systems.System) -> dict:
     return resource("ClusterProfile", f"{PROFILE}-{system.version}", spec)
 
 
-def create_cluster(lab: Lab, system: systems.System, pools: list[dict]):
-    profiles = [{"name": PROFILE, "version": system.version}]
-    lab.hub.apply(profile(lab, system), edge_cluster(pools, profiles=profiles, update={"validateTimeout": "20m"}))
+def create_cluster(lab: Lab, system: systems.System, pools: list[dict], config: dict | None = None):
+    """`config` is the cluster's own configuration of kubeadm."""
+    layers = [{"name": "k8s", "values": json.dumps({"cluster": {"config": config}})}] if config else []
+    profiles = [{"name": PROFILE, "version": system.version, "layers": layers}]
+    lab.hub.apply(profile(lab, system), edge_cluster(pools, profiles=profiles, update={"validateTimeout": "40m"}))
 
 
 @contextmanager

@@ -8,6 +8,12 @@ REAL_PERIODS = True
 # It needs an idle machine.
 ON_REQUEST = True
 SYSTEMS = [emulated.OLD, emulated.NEW]
+# An emulated kube-apiserver needs more than the usual four minutes to start, and then responds too slowly for leases.
+NO_ELECTION = {"extraArgs": [{"name": "leader-elect", "value": "false"}]}
+LONG_TIMEOUTS = {
+    "initConfiguration": {"timeouts": {"controlPlaneComponentHealthCheck": "14m", "kubernetesAPICall": "5m"}},
+    "clusterConfiguration": {"controllerManager": NO_ELECTION, "scheduler": NO_ELECTION},
+}
 
 
 def run(test: Scenario):
@@ -16,8 +22,8 @@ def run(test: Scenario):
     with emulated.machine(lab, old, installs=True) as console:
         test.expect("the machine installs and registers", lambda: (bool(lab.registered_hosts()), ""), PROVISIONING)
         pool = {"name": "control-plane", "role": "control-plane", "hosts": [emulated.NAME], "taints": []}
-        emulated.create_cluster(lab, old, [pool])
-        test.expect_green([emulated.NAME], ROLLOUT)
+        emulated.create_cluster(lab, old, [pool], LONG_TIMEOUTS)
+        test.expect_green([emulated.NAME], 2 * ROLLOUT)
         metrics = lab.site.kubectl("get", "--raw", f"/api/v1/nodes/{emulated.NAME}/proxy/metrics")
         test.check("kubelet uses cgroup v2", "kubelet_cgroup_version 2" in metrics.splitlines())
 
