@@ -70,6 +70,10 @@ public final class MemoryStore: ResourceStore {
         }
     }
 
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
+        broadcaster.freshness(of: prefix, since: revision)
+    }
+
     public func currentRevision() async throws -> StoreRevision { state.withLock { $0.revision } }
 
     private enum Attempt {

@@ -54,6 +54,13 @@ public protocol ResourceStore: Sendable {
     /// The revision of the last durable write.
     func currentRevision() async throws -> StoreRevision
 
+    /// Tells from the store's watch stream, nearly always without a request, whether keys with a prefix have changed.
+    ///
+    /// Unlike a read, the answer may miss the changes of the last ``StoreFreshness/maximumLag``.
+    ///
+    /// - Parameter revision: The revision of an earlier answer; `nil` if there is none.
+    func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness
+
     /// Checks that the store is ready for clients: reads succeed, and watches receive changes. Throws if it is not.
     func checkReadiness() async throws
 }
@@ -61,6 +68,11 @@ public protocol ResourceStore: Sendable {
 extension ResourceStore {
     /// For stores whose watches receive changes whenever reads succeed.
     public func checkReadiness() async throws { _ = try await currentRevision() }
+
+    /// For stores that cannot tell.
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
+        StoreFreshness(revision: .initial, isUnchanged: false)
+    }
 
     /// Returns all current objects under a prefix.
     public func list(_ prefix: StoreKey) async throws -> StorePage {
@@ -95,6 +107,17 @@ public struct StorePage: Sendable, Hashable {
         self.revision = revision
         self.remaining = remaining
     }
+}
+
+/// Whether what was read from a store may still be used.
+public struct StoreFreshness: Sendable, Hashable {
+    /// The longest time for which a change may go unnoticed.
+    public static let maximumLag = Duration.milliseconds(500)
+
+    /// The revision up to which the answer holds. A read that starts afterwards sees at least this revision.
+    public var revision: StoreRevision
+    /// `false` also if the store does not know.
+    public var isUnchanged: Bool
 }
 
 /// The state that a put relies on.

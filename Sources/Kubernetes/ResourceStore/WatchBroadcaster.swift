@@ -56,6 +56,9 @@ public final class WatchBroadcaster: Sendable {
         var lengths: [Int: Int] = [:]
     }
 
+    /// The most changes that are searched for a key. A read costs less than a longer search.
+    private static let searchLimit: Int64 = 2000
+
     private let limits: WatchLimits
     private let state: Mutex<State>
 
@@ -79,6 +82,17 @@ public final class WatchBroadcaster: Sendable {
                 state.fanOut(event)
             }
             state.tail.trim(toCount: limits.tailEvents, bytes: limits.tailBytes)
+        }
+    }
+
+    /// Returns whether no change to keys with a prefix has been published after a revision.
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) -> StoreFreshness {
+        state.withLock { state in
+            guard let revision, revision >= state.tail.floor, revision <= state.revision,
+                state.revision.rawValue - revision.rawValue <= Self.searchLimit
+            else { return StoreFreshness(revision: state.revision, isUnchanged: false) }
+            let isUnchanged = state.tail.events(prefix, after: revision, limit: 1).isEmpty
+            return StoreFreshness(revision: state.revision, isUnchanged: isUnchanged)
         }
     }
 

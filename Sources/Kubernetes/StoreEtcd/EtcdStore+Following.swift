@@ -3,6 +3,7 @@ import Effects
 import Etcd
 public import Logging
 public import ResourceStore
+import Synchronization
 
 /// The single watch stream from etcd, which feeds all watches of the store.
 ///
@@ -52,6 +53,19 @@ extension EtcdStore {
         return try await broadcaster.watch(try clamp(prefix), after: start) { [self] prefix, position in
             try await history(prefix, after: position)
         }
+    }
+
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
+        // A stream that has stalled looks like one without changes, so etcd has to confirm how far it should be.
+        let now = time.uptime
+        var reached = confirmed.withLock { $0 }
+        if reached.map({ now - $0.uptime > StoreFreshness.maximumLag }) ?? true {
+            reached = (try await currentRevision(), now)
+            confirmed.withLock { [reached] in $0 = reached }
+        }
+        var freshness = broadcaster.freshness(of: try clamp(prefix), since: revision)
+        if let reached, freshness.revision < reached.revision { freshness.isUnchanged = false }
+        return freshness
     }
 
     /// Follows one stream. Returns when the stream ends, and throws when it is found dead.

@@ -70,6 +70,8 @@ public final class EtcdStore: ResourceStore {
     let time: any TimeSource
     let broadcaster: WatchBroadcaster
     let loss = Mutex(StreamLoss())
+    /// A revision that etcd had reached at an uptime.
+    let confirmed = Mutex<(revision: StoreRevision, uptime: Duration)?>(nil)
 
     private init(_ configuration: Configuration, _ client: EtcdClient, _ time: any TimeSource, at start: StoreRevision)
     {

@@ -106,6 +106,10 @@ extension SQLiteStore {
         }
     }
 
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
+        broadcaster.freshness(of: prefix, since: revision)
+    }
+
     public func currentRevision() async throws -> StoreRevision {
         try await StatusError.mapping { try await pool.unsafeRead { try $0.currentRevision() } }
     }

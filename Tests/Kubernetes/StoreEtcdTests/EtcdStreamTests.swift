@@ -60,6 +60,18 @@ struct EtcdStreamTests {
         }
     }
 
+    @Test("A stream that lags behind etcd soon confirms nothing")
+    func distrustsStalledStream() async throws {
+        let (etcd, clock) = (FakeEtcd(.stalled), ManualClock())
+        let store = try await EtcdStore.connect(.init(endpoints: ["http://etcd"]), httpClient: etcd, time: clock)
+        let revision = try await store.freshness(of: "/corbel/a", since: nil).revision
+        // Another hub writes.
+        _ = try await connect(to: etcd)
+        #expect(try await store.freshness(of: "/corbel/a", since: revision).isUnchanged)
+        clock.pass(.milliseconds(501))
+        #expect(try await !store.freshness(of: "/corbel/a", since: revision).isUnchanged)
+    }
+
     @Test(
         "A store stops permanently if etcd was restored from a snapshot, even if a proxy keeps the stream open",
         arguments: [true, false])

@@ -63,6 +63,10 @@ public struct EncryptedStore: ResourceStore {
         try await base.watch(prefix, after: revision).mapEntries { decrypted($0) }
     }
 
+    public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
+        try await base.freshness(of: prefix, since: revision)
+    }
+
     public func count(_ prefix: StoreKey) async throws -> Int { try await base.count(prefix) }
     public func compact(_ revision: StoreRevision) async throws { try await base.compact(revision) }
     public func currentRevision() async throws -> StoreRevision { try await base.currentRevision() }
