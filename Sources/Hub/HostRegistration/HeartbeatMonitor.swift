@@ -61,6 +61,9 @@ public final class HeartbeatMonitor: Sendable {
         while true { try await time.sleep(for: configuration.timeout) }
     }
 
+    /// Records that another hub of the same store has stopped, so that its hosts get time to reconnect.
+    public func recordLossOfHub() { table.withLock { $0.recordLossOfHub(at: time.uptime) } }
+
     /// How often hosts have to send a heartbeat.
     var interval: Duration { min(configuration.timeout / 5, Defaults.heartbeatInterval) }
 
@@ -85,7 +88,7 @@ public final class HeartbeatMonitor: Sendable {
                 try await reflector.streamAndWatch(EdgeHost.groupKind) { object in
                     self.table.withLock { $0.remember(EdgeHost(object), at: self.time.uptime) }
                 } listed: { keys, _ in
-                    self.table.withLock { $0.completeList(with: keys) }
+                    self.table.withLock { $0.completeList(with: keys, at: self.time.uptime) }
                     listing.send()
                 } change: { object, isDeleted in
                     self.handle(object, isDeleted: isDeleted)

@@ -42,10 +42,13 @@ struct ReachabilityTable {
         // This process knows nothing of the hosts at other hubs, so it begins as after a restart.
         tracker = HeartbeatTracker(timeout: timeout)
         for (identity, host) in hosts where host.isApproved { tracker.expect(identity, at: now) }
+        tracker.awaitReturn(at: now)
         unreported = []
         isNewLeader = true
         isLeader = true
     }
+
+    mutating func recordLossOfHub(at now: Duration) { tracker.awaitReturn(at: now) }
 
     // MARK: Heartbeats
 
@@ -83,8 +86,9 @@ struct ReachabilityTable {
 
     // MARK: EdgeHosts
 
-    mutating func completeList(with keys: Set<ObjectKey>) {
+    mutating func completeList(with keys: Set<ObjectKey>, at now: Duration) {
         for host in hosts.keys.filter({ !keys.contains($0.key) }) { forget(host) }
+        if isListing { tracker.awaitReturn(at: now) }
         isListing = false
     }
 

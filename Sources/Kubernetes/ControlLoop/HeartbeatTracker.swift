@@ -9,6 +9,8 @@ public import CorbelAPI
 ///     any           heartbeat                reachable
 ///     reachable     timeout                  unreachable
 ///     unknown       timeout since the start  unreachable
+///
+/// After the loss of a hub, a large fleet may need longer than the timeout to return. See ``awaitReturn(at:)``.
 public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable {
     /// A change in the state of a host.
     public struct Change: Sendable, Hashable {
@@ -21,10 +23,14 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
         var state: Reachability
         /// When the timeout started: at the last heartbeat, or when the host was first expected.
         var since: Duration
+        /// Whether the host has sent no heartbeat since a hub was lost.
+        var isAwaited = false
     }
 
     public let timeout: Duration
     private var records: [Host: Record] = [:]
+    /// When a hub was lost, or the last of the awaited hosts has returned since.
+    private var lastReturn: Duration?
 
     public init(timeout: Duration) { self.timeout = timeout }
 
@@ -37,6 +43,17 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     /// be passed on by another hub, so a start writes nothing to the hosts that work.
     private var gracePeriod: Duration { min(.seconds(75), timeout / 2) }
 
+    /// Records that a hub was lost or has restarted. Until a grace period passes in which none of the known hosts
+    /// returns, the hubs may be the reason why the others have not, and their state stays as it is.
+    public mutating func awaitReturn(at moment: Duration) {
+        for (host, record) in records where record.state != .unreachable { records[host]?.isAwaited = true }
+        lastReturn = moment
+    }
+
+    private func isExcused(_ record: Record, at moment: Duration) -> Bool {
+        record.isAwaited && lastReturn.map { moment - $0 < gracePeriod } == true
+    }
+
     /// Returns the state to write to a host whose condition `Reachable` has this status; `nil` if that can stay.
     public func correction(of host: Host, shownAs status: Condition.Status?, at moment: Duration) -> Reachability? {
         guard let record = records[host] else { return nil }
@@ -45,7 +62,9 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
             case .reachable: status != .isTrue
             case .unreachable: status != .isFalse
             // An unreachable host keeps its condition, so that `lastTransitionTime` remains the start of its outage.
-            case .unknown: status == nil || (status == .isTrue && moment - record.since >= gracePeriod)
+            case .unknown:
+                status == nil
+                    || (status == .isTrue && moment - record.since >= gracePeriod && !isExcused(record, at: moment))
             }
         return isOutdated ? record.state : nil
     }
@@ -55,6 +74,7 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     /// Records a heartbeat. Returns a change only if the state changes, so that most heartbeats cost no write.
     public mutating func recordHeartbeat(from host: Host, at moment: Duration) -> Change? {
         let before = records[host]?.state
+        if let record = records[host], isExcused(record, at: moment) { lastReturn = moment }
         records[host] = Record(lastHeartbeat: moment, state: .reachable, since: moment)
         return before == .reachable ? nil : Change(host: host, state: .reachable)
     }
@@ -66,7 +86,9 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
 
     /// Marks every host whose timeout has passed as unreachable, and returns these hosts in order.
     public mutating func expire(at moment: Duration) -> [Change] {
-        let expired = records.filter { $0.value.state != .unreachable && moment - $0.value.since >= timeout }.keys
+        let expired = records.filter { _, record in
+            record.state != .unreachable && moment - record.since >= timeout && !isExcused(record, at: moment)
+        }.keys
         for host in expired { records[host]?.state = .unreachable }
         return expired.sorted().map { Change(host: $0, state: .unreachable) }
     }

@@ -72,6 +72,21 @@ struct HeartbeatTrackerTests {
         #expect(machine.state(of: host) == row.state, "\(row.name)")
     }
 
+    @Test("After the loss of a hub, no host is marked while others still return, and a dead one is afterwards")
+    func awaitsFleet() {
+        var machine = HeartbeatTracker<Int>(timeout: .seconds(300))
+        for host in 0...10 { machine.expect(host, at: .zero) }
+        machine.awaitReturn(at: .zero)
+        for host in 1...10 {
+            let now = Duration.seconds(60 * host)
+            #expect(machine.correction(of: 0, shownAs: .isTrue, at: now) == nil)
+            #expect(machine.expire(at: now).isEmpty)
+            for returned in 1...host { _ = machine.recordHeartbeat(from: returned, at: now) }
+        }
+        _ = machine.recordHeartbeat(from: 1, at: .seconds(650))
+        #expect(machine.expire(at: .seconds(675)).map(\.host) == [0])
+    }
+
     @Test("A forgotten host does not time out, and ages count from the last heartbeat")
     func forgottenHostNeverExpires() {
         var machine = HeartbeatTracker<String>(timeout: .seconds(300))

@@ -30,6 +30,7 @@ public final class HubPeers: Sendable {
     /// Identifies this run of this hub.
     private let name: String
     private let clients: Clients
+    private let onLoss: @Sendable () -> Void
     private let client: any ResourceClient
     private let time: any TimeSource
     private let random: any RandomSource
@@ -37,13 +38,16 @@ public final class HubPeers: Sendable {
     /// By the name of the Lease.
     private let peers = Mutex<[String: Peer]>([:])
 
-    /// - Parameter client: A client that acts as the server itself.
+    /// - Parameters:
+    ///   - client: A client that acts as the server itself.
+    ///   - onLoss: Called when the Lease of another hub has expired.
     public init(
         client: any ResourceClient, time: any TimeSource, random: any RandomSource, logger: Logger,
-        clients: @escaping Clients
+        onLoss: @escaping @Sendable () -> Void = {}, clients: @escaping Clients
     ) {
         name = random.bytes(8).hexadecimal
         self.clients = clients
+        self.onLoss = onLoss
         self.client = client
         self.time = time
         self.random = random
@@ -108,6 +112,7 @@ public final class HubPeers: Sendable {
         else { return }
         let peer = Peer(address: address, renewal: time.uptime)
         peers.withLock { $0[lease.name] = isDeleted ? nil : peer }
+        if isDeleted { onLoss() }
     }
 
     private func maintainLeases(_ address: SocketEndpoint) async throws {
