@@ -1,6 +1,5 @@
 public import APIServer
 public import CorbelAPI
-import ResourceClient
 
 /// Confines a host to its own objects.
 ///
@@ -10,17 +9,14 @@ import ResourceClient
 /// cluster, its revisions and its updates, read the user data for the site's hosts and the Secrets that supply the
 /// cluster's variables, layers and DNS key, and sign the site's CertificateSigningRequests. All else is forbidden.
 public struct HostAuthorizer: Authorizer {
-    /// Reads objects as the server itself. Decisions about a host depend on its EdgeHost and its cluster.
-    private let reader: @Sendable (ObjectKey) async throws -> Unstructured?
+    /// Decisions about a host depend on its EdgeHost and its cluster.
+    public let objects: ObjectCache
     private let isRestored: @Sendable (EdgeCluster) -> Bool
 
     /// - Parameter isRestored: A closure that returns whether a cluster comes from a backup, and its site has yet to
     ///   report what it runs.
-    public init(
-        isRestored: @escaping @Sendable (EdgeCluster) -> Bool = { _ in false },
-        reader: @escaping @Sendable (ObjectKey) async throws -> Unstructured?
-    ) {
-        self.reader = reader
+    public init(objects: ObjectCache, isRestored: @escaping @Sendable (EdgeCluster) -> Bool) {
+        self.objects = objects
         self.isRestored = isRestored
     }
 
@@ -115,7 +111,7 @@ public struct HostAuthorizer: Authorizer {
 
     private func cluster(of host: HostIdentity, _ name: String?) async throws -> EdgeCluster? {
         guard let name else { return nil }
-        return try await reader(EdgeCluster.key(namespace: host.namespace, name: name)).map(EdgeCluster.init(_:))
+        return try await objects.find(EdgeCluster.key(namespace: host.namespace, name: name)).map(EdgeCluster.init(_:))
     }
 
     /// Returns the EdgeHost of a user; `nil` if it is not authorized.
@@ -130,7 +126,7 @@ public struct HostAuthorizer: Authorizer {
 
     private func activeHost(_ host: HostIdentity, _ user: UserInfo) async throws -> EdgeHost? {
         let key = EdgeHost.key(namespace: host.namespace, name: host.name)
-        guard let edgeHost = try await reader(key).map(EdgeHost.init(_:)), edgeHost.isAuthorized(as: user) else {
+        guard let edgeHost = try await objects.find(key).map(EdgeHost.init(_:)), edgeHost.isAuthorized(as: user) else {
             return nil
         }
         return edgeHost
@@ -151,24 +147,24 @@ public struct HostAuthorizer: Authorizer {
         }
         if attributes.resource == HostMachine.definition.groupResource, !attributes.name.isEmpty {
             let key = HostMachine.key(namespace: host.namespace, name: attributes.name)
-            if let machine = try await reader(key), HostMachine(machine).hostName == host.name {
+            if let machine = try await objects.find(key), HostMachine(machine).hostName == host.name {
                 context.namedMachineIsOwn = await !isStaleCopy(machine, host)
             }
         }
         if attributes.resource == CertificateSigningRequest.definition.groupResource, !attributes.name.isEmpty {
-            let object = try await reader(CertificateSigningRequest.key(name: attributes.name))
+            let object = try await objects.find(CertificateSigningRequest.key(name: attributes.name))
             let request = object.map { CertificateSigningRequest($0) }
             let isForOwnSite = context.cluster.map { request?.isForSite(ofCluster: $0, in: host.namespace) ?? false }
             context.namedObjectCluster = isForOwnSite == true ? context.cluster : nil
         }
         if attributes.resource == Secret.definition.groupResource, !attributes.name.isEmpty {
-            let secret = try await reader(Secret.key(namespace: host.namespace, name: attributes.name))
+            let secret = try await objects.find(Secret.key(namespace: host.namespace, name: attributes.name))
             context.namedObjectCluster = secret?.label(WellKnown.clusterName)
         }
         for resource in [ClusterRevision.definition, ClusterUpdate.definition]
         where attributes.resource == resource.groupResource && !attributes.name.isEmpty {
             let key = ObjectKey(resource.groupKind, namespace: host.namespace, name: attributes.name)
-            let object = try await reader(key)
+            let object = try await objects.find(key)
             // A request for a missing object must get NotFound instead of Forbidden.
             context.namedObjectCluster = object == nil ? context.cluster : object.flatMap(Self.clusterName(of:))
         }

@@ -12,7 +12,7 @@ public import ResourceClient
 ///     POST /registration/v1alpha1/hosts   {"name", "signingRequest", "token"?, "namespace"?, "address"?,
 ///                                          "certificate"?, "labels"?, "inventory"?, "wait"?}
 ///     POST /registration/v1alpha1/renew   {"signingRequest"}           with the certificate to renew
-///     GET  /registration/v1alpha1/session                              with the host's certificate
+///     GET  /registration/v1alpha1/session?cached=                      with the host's certificate
 ///     POST /registration/v1alpha1/heartbeat                            with the host's certificate
 ///     POST /registration/v1alpha1/response  {"id", "text"}             with the host's certificate
 ///     POST /registration/v1alpha1/site    {"outcome", "address"}       with the host's certificate
@@ -45,6 +45,7 @@ public struct RegistrationHandler: RequestHandler {
     let budget: HostWriteBudget
     private let revisionKey: PEM
     let sessions: HostSessions
+    let authorizer: HostAuthorizer
     /// The digest of the hub's announcements of new keys; `nil` if it has made none.
     public var keyAnnouncements: String?
     /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
@@ -58,7 +59,8 @@ public struct RegistrationHandler: RequestHandler {
     ///   - revisionKey: The public part of the key that signs revisions.
     public init(
         client: any ResourceClient, ca: CertificateAuthority, time: any TimeSource, random: any RandomSource,
-        monitor: HeartbeatMonitor, budget: HostWriteBudget, revisionKey: PEM, sessions: HostSessions
+        monitor: HeartbeatMonitor, budget: HostWriteBudget, revisionKey: PEM, sessions: HostSessions,
+        authorizer: HostAuthorizer
     ) {
         self.client = client
         self.ca = ca
@@ -68,12 +70,13 @@ public struct RegistrationHandler: RequestHandler {
         self.budget = budget
         self.revisionKey = revisionKey
         self.sessions = sessions
+        self.authorizer = authorizer
     }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         do {
             if request.method == "GET", request.path == HubMessage.sessionPath {
-                return try await openSession(request.user)
+                return try await openSession(request)
             }
             guard request.method == "POST" else {
                 throw StatusError(.methodNotAllowed, "registration accepts only POST")
@@ -434,11 +437,13 @@ public struct RegistrationHandler: RequestHandler {
         return try await issue(request, to: host, [:])
     }
 
-    func authorizedHost(of user: UserInfo) async throws -> (HostIdentity, EdgeHost) {
+    /// - Parameter mayLag: Whether the EdgeHost comes from the cache, which does not suffice for changing it.
+    func authorizedHost(of user: UserInfo, mayLag: Bool = false) async throws -> (HostIdentity, EdgeHost) {
         guard let identity = HostIdentity(user) else {
             throw StatusError(.unauthorized, "this request requires the certificate of a registered host")
         }
-        let host = try await client.find(EdgeHost.self, namespace: identity.namespace, name: identity.name)
+        let stored = try await mayLag ? authorizer.objects.find(identity.key) : client.find(identity.key)
+        let host = stored.map { EdgeHost($0) }
         let isKnown = host.map { $0.isRevoked || HostIdentity.isUser(user, hostWithUID: $0.installationUID) } ?? false
         guard isKnown else {
             // Not `forbidden`, so that the host registers again.

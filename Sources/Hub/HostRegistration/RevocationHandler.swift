@@ -1,23 +1,21 @@
 public import APIServer
 public import CorbelAPI
-public import ResourceClient
 
 /// Rejects every request of a revoked host. Its certificate is valid until it expires, and a stolen one may be
 /// presented to any handler.
 public struct RevocationHandler: RequestHandler {
     private let next: any RequestHandler
-    private let client: any ResourceClient
+    private let objects: ObjectCache
 
-    /// - Parameter client: A client that acts as the server itself.
-    public init(_ next: any RequestHandler, client: any ResourceClient) {
+    public init(_ next: any RequestHandler, objects: ObjectCache) {
         self.next = next
-        self.client = client
+        self.objects = objects
     }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         guard let host = HostIdentity(request.user) else { return await next.handle(request) }
         do {
-            let known = try await client.find(EdgeHost.self, namespace: host.namespace, name: host.name)
+            let known = try await objects.find(EdgeHost.self, namespace: host.namespace, name: host.name)
             if known?.isRevoked == true {
                 throw StatusError(.forbidden, "the EdgeHost \(host.namespace)/\(host.name) is revoked")
             }

@@ -73,6 +73,24 @@ struct CachingHubClientTests {
         #expect(http.calls.count == 3)
     }
 
+    @Test(
+        "After a new session, only what the hub has not confirmed is read again",
+        arguments: [([], 0), ([0], 1), (nil, 2)] as [([Int]?, Int)])
+    func resumes(outdated: [Int]?, requests: Int) async throws {
+        let (client, http) = connect()
+        func read() async throws {
+            _ = try await client.get(key)
+            _ = try await client.list(HostMachine.self, namespace: "default")
+        }
+        try await read()
+        session.change { $0.end(with: nil) }
+        let offered = session.change { $0.cache.offerVersions() }.map(\.description)
+        #expect(offered.sorted() == ["HostMachine//", "Secret/password/1"])
+        session.push([.hello(heartbeatInterval: .seconds(50), reconnectWindow: .seconds(1), outdated: outdated)])
+        try await read()
+        #expect(http.calls.count == 2 + requests)
+    }
+
     @Test("A kind whose changes the hub does not report is not cached")
     func rereadsOtherKinds() async throws {
         let (client, http) = connect()

@@ -38,7 +38,8 @@ struct LinkedSite {
         let uid = try await ada.create(host, by: "test").uid
         let user = HostIdentity(namespace: namespace, name: "edge-1").user(uid: uid)
         self.hub = ada
-        hubOfHost = hub(as: user, HostAuthorizer { try await ada.find($0) })
+        hubOfHost = hub(
+            as: user, HostAuthorizer(objects: ObjectCache(store: hubStore, registry: hubKinds)) { _ in false })
     }
 
     static func cluster(_ name: String, in namespace: String) -> EdgeCluster {

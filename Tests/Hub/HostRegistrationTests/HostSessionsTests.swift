@@ -42,6 +42,21 @@ struct HostSessionsTests {
         #expect(hub.sessions.count == 0)
     }
 
+    @Test("The hub names the cached responses that differ, and those that the host may not read")
+    func resumes() async throws {
+        // The first session marks the host as reachable.
+        _ = try await hub.openSession(as: user).messages(1)
+        let own = try await hub.host("h").resourceVersion
+        _ = try await hub.approvedHost("other")
+        let foreign = try await hub.host("other").resourceVersion
+        let cached = [
+            "EdgeHost/h/\(own)", "EdgeHost/h/1", "EdgeHost/other/\(foreign)", "EdgeCluster/shop/", "HostMachine//",
+            "HostMachine//7", "Secret//", "Pod/a/1", "",
+        ]
+        let hello = try await hub.openSession(as: user, cached: cached).messages(1).first
+        #expect(hello?.json["outdated"] == [1, 2, 5, 6, 7, 8])
+    }
+
     @Test("Revoking or deleting an EdgeHost ends its session, and the host gets no other", arguments: [true, false])
     func endsWithAuthorization(isDeleted: Bool) async throws {
         let session = try await hub.openSession(as: user)
@@ -158,7 +173,7 @@ struct HostSessionsTests {
         observed.handler = RegistrationHandler(
             client: hub.client(observedBy: writer), ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: try hub.signer.verifier.pem,
-            sessions: hub.sessions)
+            sessions: hub.sessions, authorizer: hub.hosts)
         let response = try await observed.register("new", PrivateKey(), token: try await hub.token())
         #expect(response.status == (isRevoked ? 409 : 201))
         let host = try await hub.host("new")

@@ -129,7 +129,7 @@ struct HostWriteTests {
         hub.handler = RegistrationHandler(
             client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: budget, revisionKey: try hub.signer.verifier.pem,
-            sessions: hub.sessions)
+            sessions: hub.sessions, authorizer: hub.hosts)
         let token = try await hub.token(in: "default", ["maxUses": 1])
         try budget.spend(on: largeHost("other", token: String(token.prefix { $0 != "." }), megabytes: 16))
         #expect(try await hub.register("h1", PrivateKey(), token: token).status == 429)

@@ -156,7 +156,7 @@ struct HubLinkTests {
         hub.handler = RegistrationHandler(
             client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: PEM(text: "new"),
-            sessions: hub.sessions)
+            sessions: hub.sessions, authorizer: hub.hosts)
         try await linked { _ in }
     }
 

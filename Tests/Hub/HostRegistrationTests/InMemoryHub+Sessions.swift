@@ -21,8 +21,10 @@ extension InMemoryHub {
     }
 
     /// - Throws: The error with which the hub refuses the session.
-    func openSession(as user: UserInfo) async throws -> UnreadSession {
-        switch await handler.handle(APIRequest(method: "GET", path: HubMessage.sessionPath, user: user)) {
+    func openSession(as user: UserInfo, cached: [String] = []) async throws -> UnreadSession {
+        let query = cached.map { (name: CachedVersion.parameter, value: $0) }
+        let request = APIRequest(method: "GET", path: HubMessage.sessionPath, query: query, user: user)
+        switch await handler.handle(request) {
         case .stream(_, let produce): return UnreadSession(produce: produce)
         case .document(let document): throw StatusError(json: try JSONValue(parsing: document.body))
         default: throw StatusError(.internalError, "the response is not a session")

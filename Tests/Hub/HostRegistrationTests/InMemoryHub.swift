@@ -15,6 +15,7 @@ struct InMemoryHub {
     let store = MemoryStore()
     let server: APIServer
     let client: any ResourceClient
+    let hosts: HostAuthorizer
     let authorizer: any Authorizer
     let ca: CertificateAuthority
     let signer = Signer()
@@ -26,11 +27,7 @@ struct InMemoryHub {
 
     init() async throws {
         let admin = UserInfo(name: "admin", groups: [UserInfo.mastersGroup])
-        let reader = APIServer(
-            .init(registry: .hub, authorizer: MastersAuthorizer(), version: "1"), store: store, clock: clock,
-            random: random
-        ).client(as: admin)
-        let hosts = HostAuthorizer(isRestored: Self.isRestored) { try await reader.find($0) }
+        hosts = HostAuthorizer(objects: ObjectCache(store: store, registry: .hub), isRestored: Self.isRestored)
         authorizer = UnionAuthorizer([MastersAuthorizer(), hosts])
         server = APIServer(
             .init(registry: .hub, authorizer: authorizer, version: "1"), store: store, clock: clock, random: random)
@@ -42,7 +39,7 @@ struct InMemoryHub {
         handler = RegistrationHandler(
             client: client, ca: ca, time: clock, random: random, monitor: monitor,
             budget: HostWriteBudget(time: clock), revisionKey: try signer.verifier.pem,
-            sessions: sessions)
+            sessions: sessions, authorizer: hosts)
         for name in ["default", "other", "kube-system"] {
             _ = try await client.create(Namespace(name: name), by: "test")
         }

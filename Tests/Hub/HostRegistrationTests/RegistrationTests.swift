@@ -37,7 +37,7 @@ struct RegistrationTests {
         observed.handler = RegistrationHandler(
             client: hub.client(observedBy: authorizer), ca: hub.ca, time: hub.clock,
             random: hub.random, monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock),
-            revisionKey: try hub.signer.verifier.pem, sessions: hub.sessions)
+            revisionKey: try hub.signer.verifier.pem, sessions: hub.sessions, authorizer: hub.hosts)
         return observed
     }
 

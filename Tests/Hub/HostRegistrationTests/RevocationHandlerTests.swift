@@ -13,7 +13,7 @@ struct RevocationHandlerTests {
     @Test("A revoked host is refused on every path, and everyone else is let through")
     func rejectsOnlyRevokedHosts() async throws {
         let hub = try await InMemoryHub()
-        let handler = RevocationHandler(AcceptingHandler(), client: hub.client)
+        let handler = RevocationHandler(AcceptingHandler(), objects: hub.hosts.objects)
         func status(_ path: String, _ user: UserInfo) async -> Int {
             guard case .document(let response) = await handler.handle(APIRequest(method: "GET", path: path, user: user))
             else {

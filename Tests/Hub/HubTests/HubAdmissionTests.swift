@@ -21,7 +21,9 @@ struct HubAdmissionTests {
         let reader = APIServer.inMemory(store: store, clock: clock, random: random).client(as: HubServer.systemUser)
         unchecked = reader
         server = APIServer.inMemory(
-            authorizer: UnionAuthorizer([MastersAuthorizer(), HostAuthorizer { try await reader.find($0) }]),
+            authorizer: UnionAuthorizer([
+                MastersAuthorizer(), HostAuthorizer(objects: ObjectCache(store: store, registry: .hub)) { _ in false },
+            ]),
             plugins: [
                 ClusterAdmission(), HostNameAdmission(),
                 RestoredAdmission(client: reader),

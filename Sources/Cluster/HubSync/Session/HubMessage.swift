@@ -2,7 +2,7 @@ public import CorbelAPI
 
 /// What the hub pushes to a host. A session is the response to `GET` ``sessionPath``, with one message on each line.
 ///
-///     {"type": "hello", "heartbeatMilliseconds", "reconnectMilliseconds"}
+///     {"type": "hello", "heartbeatMilliseconds", "reconnectMilliseconds", "outdated"?}
 ///     {"type": "host", "resourceVersion", "task"?, "restore"?, "fenced"?, "move"?, "requests"?}
 ///     {"type": "changed", "kind", "namespace", "name", "resourceVersion"?}
 ///     {"type": "resync"}
@@ -14,7 +14,8 @@ public import CorbelAPI
 /// A session starts with the first two. See `docs/decisions/sessions.md`.
 public enum HubMessage: Sendable, Hashable {
     /// How often the host sends heartbeats, and over which period hosts spread their first attempts to reconnect.
-    case hello(heartbeatInterval: Duration, reconnectWindow: Duration)
+    /// `outdated` has the positions of the request's ``CachedVersion``s that differ; `nil` stands for all.
+    case hello(heartbeatInterval: Duration, reconnectWindow: Duration, outdated: [Int]? = nil)
     /// The host's EdgeHost has changed.
     case host(HostInstructions)
     /// Another object that the host may have read has changed. A deleted one has no version.
@@ -49,7 +50,8 @@ public enum HubMessage: Sendable, Hashable {
         switch text("type") {
         case "hello":
             self = .hello(
-                heartbeatInterval: period("heartbeatMilliseconds"), reconnectWindow: period("reconnectMilliseconds"))
+                heartbeatInterval: period("heartbeatMilliseconds"), reconnectWindow: period("reconnectMilliseconds"),
+                outdated: json["outdated"]?.arrayValue?.compactMap(\.intValue))
         case "host": self = .host(HostInstructions(json: json))
         case "changed":
             guard let kind = Self.reportedKinds.first(where: { $0.kind == text("kind") }) else { return nil }
@@ -68,11 +70,13 @@ public enum HubMessage: Sendable, Hashable {
 
     public var json: JSONValue {
         switch self {
-        case .hello(let interval, let window):
-            return [
+        case .hello(let interval, let window, let outdated):
+            var json: JSONValue = [
                 "type": "hello", "heartbeatMilliseconds": JSONValue(Int(interval / .milliseconds(1))),
                 "reconnectMilliseconds": JSONValue(Int(window / .milliseconds(1))),
             ]
+            json["outdated"] = outdated.map { .array($0.map { JSONValue($0) }) }
+            return json
         case .host(let instructions):
             var json = instructions.json
             json["type"] = "host"

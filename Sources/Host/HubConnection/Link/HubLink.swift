@@ -457,7 +457,9 @@ public actor HubLink {
         self.neighbour = neighbour
         try reconnect()
         try await maintainCertificate()
-        let (request, replacement) = (HTTPRequest("GET", url + HubMessage.sessionPath), replacement)
+        let cached = session.change { $0.cache.offerVersions() }.map { "\(CachedVersion.parameter)=\($0)" }
+        let query = cached.isEmpty ? "" : "?" + cached.joined(separator: "&")
+        let (request, replacement) = (HTTPRequest("GET", url + HubMessage.sessionPath + query), replacement)
         let stream = try await registeredHTTPClient.open(request)
         guard stream.status == 200 else {
             let body = try await stream.body.first { _ in true }

@@ -1,8 +1,9 @@
 import CorbelAPI
+import HubSync
 import ResourceClient
 
 /// What a host has read from its hub, and whether it is still current. A response stays current until the host's
-/// session reports a change or ends.
+/// session reports a change or ends, and is current again if the hub confirms its version to the next session.
 public struct HubCache: Sendable {
     enum Query: Sendable, Hashable {
         case object(ObjectKey)
@@ -27,6 +28,8 @@ public struct HubCache: Sendable {
     public private(set) var resyncs = 0
     private var entries: [Query: Entry] = [:]
     private var hasSession = false
+    /// What the request for the latest session has named, in order.
+    private var offered: [(query: Query, version: CachedVersion)] = []
 
     subscript(query: Query) -> Entry? { entries[query] }
 
@@ -68,6 +71,36 @@ public struct HubCache: Sendable {
         changes += 1
         resyncs += 1
         for query in entries.keys { entries[query]?.isCurrent = false }
+    }
+
+    /// Returns the versions for the hub to check when it opens a session: those of the responses that were used last.
+    mutating func offerVersions() -> [CachedVersion] {
+        let recent = entries.sorted { $0.value.lastUse > $1.value.lastUse }
+        let all = recent.compactMap { entry in version(of: entry.key).map { (query: entry.key, version: $0) } }
+        // A long list would exceed the limit for the request's headers.
+        offered = Array(all.filter { $0.version.description.utf8.count <= 256 }.prefix(CachedVersion.limit))
+        return offered.map { $0.version }
+    }
+
+    /// Starts a session.
+    ///
+    /// - Parameter outdated: The positions of the offered versions that differ at the hub; `nil` stands for all.
+    mutating func resume(outdated: [Int]?) {
+        invalidateAll(hasSession: true)
+        guard let outdated else { return }
+        for (position, offer) in offered.enumerated()
+        where !outdated.contains(position) && version(of: offer.query) == offer.version {
+            entries[offer.query]?.isCurrent = true
+        }
+    }
+
+    private func version(of query: Query) -> CachedVersion? {
+        guard let response = entries[query]?.response else { return nil }
+        let objects = (try? response.get().items) ?? []
+        return switch query {
+        case .object(let key): CachedVersion(key.kind, name: key.name, objects: objects)
+        case .list(let kind, _): CachedVersion(kind, name: "", objects: objects)
+        }
     }
 
     mutating func evict(unusedSince uptime: Duration) { entries = entries.filter { $0.value.lastUse >= uptime } }

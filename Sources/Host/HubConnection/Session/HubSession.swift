@@ -99,7 +99,7 @@ public actor HubSession {
             try lines.append(chunk)
             while let line = lines.next() {
                 guard let message = (try? JSONValue(parsing: line)).flatMap(HubMessage.init(json:)) else { continue }
-                if case .hello(let heartbeatInterval, let window) = message {
+                if case .hello(let heartbeatInterval, let window, _) = message {
                     backoff.window = window
                     interval.change { $0 = heartbeatInterval }
                     if neighbour == nil { hub.session.change { $0.reachability = .healthy } }

@@ -25,7 +25,8 @@ public struct SessionState: Sendable {
     /// - Parameter host: The key of the host's EdgeHost.
     mutating func receive(_ message: HubMessage, host: ObjectKey) {
         switch message {
-        case .hello, .resync: cache.invalidateAll(hasSession: true)
+        case .hello(_, _, let outdated): cache.resume(outdated: outdated)
+        case .resync: cache.invalidateAll(hasSession: true)
         case .host(let new):
             (failure, instructions) = (nil, new)
             cache.record(new.resourceVersion, of: host)

@@ -17,6 +17,7 @@ struct AccessControl: Sendable {
     /// Combines `system:masters`, RBAC, `MemberAuthorizer` and `HostAuthorizer`. RBAC grants hosts nothing, not even
     /// through a binding to `system:authenticated`.
     let authorizer: any Authorizer
+    let hosts: HostAuthorizer
     let admission: RoleAdmission
     /// A privileged client that bypasses the admission plugins, for use by authorization and admission themselves.
     let reader: any ResourceClient
@@ -35,7 +36,7 @@ struct AccessControl: Sendable {
         self.logger = logger
         self.reader = reader
         cache = RoleCache(store: store, time: time, logger: logger)
-        let hosts = HostAuthorizer(isRestored: \.isRestored) { try await reader.find($0) }
+        hosts = HostAuthorizer(objects: ObjectCache(store: store, registry: .hub), isRestored: \.isRestored)
         let roles = RoleAuthorizer(cache: cache, confinedGroups: [HostIdentity.group])
         authorizer = UnionAuthorizer([
             MastersAuthorizer(), roles, MemberAuthorizer(roles: roles), hosts,
