@@ -8,6 +8,7 @@ import ControllerRuntime
 import CorbelAPI
 import EdgeClusterController
 import Effects
+import EffectsLinux
 import FleetRollouts
 import Forecasts
 import HubSync
@@ -76,7 +77,11 @@ struct HubControllers: Sendable {
     /// Returns a component that starts again after an error, which therefore ends neither the others nor the hub.
     private func supervised(_ name: String, _ component: Component?) -> Component? {
         guard let component else { return nil }
-        return { try await keepRunning(name, time: time, logger: logger, component) }
+        return {
+            try await withTaskExecutorPreference(WorkLane.controllers) {
+                try await keepRunning(name, time: time, logger: logger, component)
+            }
+        }
     }
 
     private func reconcile(in term: LeadershipTerm) async throws {

@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import EffectsLinux
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
@@ -22,6 +23,8 @@ final class HTTP2Connection: Sendable {
     private static let streamLimit = 10_000
 
     private let channel: any Channel
+    /// Keeps the requests of hosts from delaying those of users; `nil` for a user's connection.
+    private let lane: WorkLane?
     private let streams: NIOLoopBound<HTTP2Streams>
     private let jobs: AsyncStream<Job>
     private let jobQueue: AsyncStream<Job>.Continuation
@@ -56,6 +59,7 @@ final class HTTP2Connection: Sendable {
             streams,
         ])
         self.channel = channel
+        lane = peer.isHost ? .hosts : nil
         self.streams = NIOLoopBound(streams, eventLoop: channel.eventLoop)
         self.jobs = jobs
         self.jobQueue = jobQueue
@@ -85,7 +89,7 @@ final class HTTP2Connection: Sendable {
     /// Handles requests until the connection ends, or the task is cancelled.
     func run(_ responder: AuthenticatingResponder) async {
         await withTaskCancellationHandler {
-            await handleRequests(responder)
+            await withTaskExecutorPreference(lane) { await handleRequests(responder) }
         } onCancel: {
             // A write that waits for a slow client ends with the connection, not on cancellation.
             channel.eventLoop.scheduleTask(in: TimeAmount(HTTPServer.shutdownGracePeriod)) { [channel] in
