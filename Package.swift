@@ -78,6 +78,8 @@ let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swi
 let nioCompression = Target.Dependency.product(name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
+// The system's zlib and libzstd.
+let compression = Target.Dependency.target(name: "CCompression")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 
 let package = Package(
@@ -104,6 +106,7 @@ let package = Package(
     ],
     targets: [
         module("Core/APICore", settings: optimised),
+        .systemLibrary(name: "CCompression", path: "Sources/Core/CCompression"),
         module("Core/CorbelAPI", ["APICore"], settings: optimised),
         module("Core/Daemon", ["APICore", "Effects", "EffectsLinux", logging, serviceLifecycle]),
         module("Core/Digests", ["APICore", crypto]),
@@ -151,7 +154,7 @@ let package = Package(
         module("Content/ContentStore", ["APICore", "Digests", "Effects", "OCI"]),
         module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI", "Workers"]),
         module(
-            "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"],
+            "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI", compression],
             settings: optimised),
         module("Content/Workers", ["CorbelAPI", "Effects", "EffectsLinux"]),
         module("Content/OCI", ["APICore", "Digests"]),
@@ -225,7 +228,8 @@ let package = Package(
         module(
             "Host/ContentDistribution",
             [
-                "CorbelAPI", "Effects", "PKI", "APIServer", "HTTPServer", "ResourceClient", "ContentStore",
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", "HTTPServer", "ResourceClient",
+                "ContentStore",
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
                 "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
                 logging,
@@ -387,7 +391,8 @@ let package = Package(
             "Hub/HubRegistry",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ResourceClient", "Bundles", "ContentStore",
-                "OCI", "Registry", "ClusterControllers", "Revisions", "Administration", "HostRegistration", logging,
+                "ImageFormat", "OCI", "Registry", "Workers", "ClusterControllers", "Revisions", "Administration",
+                "HostRegistration", logging,
             ]),
         module(
             "Hub/HubStorage",
@@ -455,6 +460,7 @@ let package = Package(
             "Support/TestKubernetes",
             ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient", "TestSupport"]),
         support("Support/TestSupport", ["CorbelAPI", "Effects", "EffectsLinux"]),
+        support("Support/TestImages", ["CorbelAPI", "Effects", "EffectsLinux", "ImageFormat", "OCI", "TestSupport"]),
 
         support(
             "Fuzz/FuzzTargets",
@@ -515,7 +521,10 @@ let package = Package(
         tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport", "Workers"]),
         tests(
             "Content/ImageFormatTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "ContentStore", "ImageFormat", "OCI", "TestSupport"]),
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ContentStore", "ImageFormat", "OCI", "TestImages",
+                "TestSupport",
+            ]),
         tests(
             "Content/PacksTests",
             [
@@ -592,7 +601,8 @@ let package = Package(
                 "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig", "CloudConfigRunner",
                 "ContentDistribution", "Datastores", "Distributions", "HostAgent", "HostBackups", "HostDisk",
                 "HostInstaller", "HostLinux", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs",
-                "LocalUI", "SiteServices", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
+                "LocalUI", "SiteServices", "HostRegistration", "Simulator", "TestImages", "TestKubernetes",
+                "TestSupport", logging,
             ]),
         tests("Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
@@ -635,7 +645,7 @@ let package = Package(
                 "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers",
                 "EdgeClusterController", "Providers", "Provisioning", "Revisions", "Accounts", "Administration",
                 "Audit", "Forecasts", "HostRegistration", "Hub", "HubRegistry", "HubStorage", "corbel",
-                "ClientConformance", "TestKubernetes", "TestSupport", logging,
+                "ClientConformance", "TestImages", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Hub/IdentityTests",

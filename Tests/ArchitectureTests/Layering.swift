@@ -101,6 +101,7 @@ extension Layering {
         owners: [
             "Yams": "YAML", "CYaml": "YAML",
             "DequeModule": "ResourceStore",
+            "CCompression": "ImageFormat",
             "GRDB": "StoreSQLite",
             "AsyncHTTPClient": "Networking", "NIOPosix": "Networking", "NIOWebSocket": "Networking",
             "NIOHTTPCompression": "Networking",

@@ -129,7 +129,8 @@ struct Manifest {
     private mutating func readProduct(_ tokens: ArraySlice<Token>) {
         let words = tokens.prefix(11).map(\.text)
         guard words.count == 11, words[0] == "let" else { return }
-        if Array(words[2..<10]) == ["=", "Target", ".", "Dependency", ".", "product", "(", "name"] {
+        let isLibrary = ["product", "target"].contains(words[7])
+        if isLibrary, Array(words[2..<10]) == ["=", "Target", ".", "Dependency", ".", words[7], "(", "name"] {
             products[words[1]] = tokens.dropFirst(11).first?.text
         }
     }

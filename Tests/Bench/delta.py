@@ -1,4 +1,5 @@
-"""Measures the download of Debian 12's pending updates: by Corbel, by casync, and as a whole image. Run it as root.
+"""Measures the downloads of Debian 12's pending updates and of a patch release of Kubernetes, by Corbel and by other
+tools. Run it as root.
 
 Usage: delta.py CORBEL AGENT"""
 
@@ -6,10 +7,14 @@ import json
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
+
+from lab import programs
 
 RELEASE = "bookworm"
 UPDATES = [f"{RELEASE}-security", f"{RELEASE}-updates"]
+KUBERNETES = ["1.33.2", "1.33.4"]
 PACKAGE_LIST = Path(__file__).parents[2] / "packaging/recipes/debian-packages"
 # Those of the recipe `debian-12`, without the groups for storage products.
 GROUPS = {"base", "kubernetes", "dns", "machine", "kernel"}
@@ -33,7 +38,7 @@ def versions(root: Path) -> set[str]:
 
 
 def build(corbel: str, agent: Path, directory: Path, suites: list[str]) -> set[str]:
-    """Writes `image`, and `tree` with the files in it. Returns its packages with their versions."""
+    """Writes `image`, and returns its packages with their versions."""
     root, image = directory / "root", directory / "image"
     directory.mkdir()
     rows = [line.split() for line in PACKAGE_LIST.read_text().splitlines() if line and not line.startswith("#")]
@@ -42,7 +47,6 @@ def build(corbel: str, agent: Path, directory: Path, suites: list[str]) -> set[s
     packages = versions(root)
     run(corbel, "image", "build", "--from", root, "--name", "system", "--version", f"1.0.{len(suites)}",
         "--agent", agent, "--out", image, "--no-push")
-    run("unsquashfs", "-quiet", "-no-progress", "-dest", directory / "tree", image)
     return packages
 
 
@@ -58,27 +62,67 @@ def casync(old: Path, new: Path, suffix: str) -> int:
     return sum(file.stat().st_size for file in [*make(new) - known, new.with_suffix(suffix)])
 
 
-def main(corbel: str, program: str):
-    with tempfile.TemporaryDirectory() as scratch:
-        old, new, agent = Path(scratch, "old"), Path(scratch, "new"), Path(scratch, "corbel-agent")
-        # The agent is the same in both images, and its symbols would make the whole image look larger than it is.
-        run("strip", "-o", agent, program)
-        before = build(corbel, agent, old, [RELEASE])
-        after = build(corbel, agent, new, [RELEASE, *UPDATES])
-        if before == after:
-            sys.exit(f"{RELEASE} has no pending updates, so there is nothing to measure")
-        diff = json.loads(run(corbel, "image", "diff", old / "image", new / "image", "-o", "json"))
-        sizes = {
-            "the whole image": diff["imageBytes"],
-            "casync, of the image": casync(old / "image", new / "image", ".caibx"),
-            "casync, of the unpacked files": casync(old / "tree", new / "tree", ".caidx"),
-            f"Corbel, in {diff['requests']} requests": diff["downloadBytes"],
-        }
-    changed = sorted(line.split()[0] for line in after - before)
-    print(f"{len(changed)} of {len(after)} packages changed: {', '.join(changed)}\n")
-    print("| Download | MB | Corbel's, relative to it |\n|---|---:|---:|")
+def patch_sizes(old: Path, new: Path) -> dict[str, int]:
+    """Returns the sizes of the deltas between archives of two trees. Both tools get the memory for a whole archive."""
+    for tree in (old, new):
+        run("tar", "--create", "--sort=name", "--mtime=@0", "--file", tree.with_suffix(".tar"), "-C", tree, ".")
+    before, after, patch = old.with_suffix(".tar"), new.with_suffix(".tar"), new.with_suffix(".patch")
+    commands = {
+        "zstd --patch-from": ["zstd", "-qf", "-19", "-T0", "--long=31", "--patch-from", before, after, "-o", patch],
+        "xdelta3": ["xdelta3", "-ef", "-9", "-S", "lzma", "-B", min(before.stat().st_size, (1 << 31) - 1),
+                    "-s", before, after, patch],
+    }
+    sizes = {}
+    for name, command in commands.items():
+        run(*command)
+        sizes[f"{name}, of the unpacked files"] = patch.stat().st_size
+    return sizes
+
+
+def compare(title: str, corbel: str, old: Path, new: Path):
+    began = time.monotonic()
+    diff = json.loads(run(corbel, "image", "diff", old / "image", new / "image", "-o", "json"))
+    seconds = time.monotonic() - began
+    for directory in (old, new):
+        run("unsquashfs", "-quiet", "-no-progress", "-dest", directory / "tree", directory / "image")
+    sizes = {
+        "the whole image": diff["imageBytes"],
+        "casync, of the unpacked files": casync(old / "tree", new / "tree", ".caidx"),
+        "Corbel, with chunks alone": diff["chunkBytes"],
+        **patch_sizes(old / "tree", new / "tree"),
+        f"Corbel, with a patch that takes {seconds:.0f} s to compute": diff["downloadBytes"],
+    }
+    print(f"{title}\n\n| Download | MB | Corbel's, relative to it |\n|---|---:|---:|")
     for name, size in sizes.items():
         print(f"| {name} | {size / 1e6:.1f} | {diff['downloadBytes'] / size:.2f} |")
+    print(flush=True)
+
+
+def debian(corbel: str, program: str, scratch: Path):
+    old, new, agent = scratch / "old", scratch / "new", scratch / "corbel-agent"
+    # The agent is the same in both images, and its symbols would make the whole image look larger than it is.
+    run("strip", "-o", agent, program)
+    before = build(corbel, agent, old, [RELEASE])
+    after = build(corbel, agent, new, [RELEASE, *UPDATES])
+    if before == after:
+        sys.exit(f"{RELEASE} has no pending updates, so there is nothing to measure")
+    changed = sorted(line.split()[0] for line in after - before)
+    compare(f"{len(changed)} of {len(after)} packages changed: {', '.join(changed)}", corbel, old, new)
+
+
+def kubernetes(corbel: str, scratch: Path):
+    for version in KUBERNETES:
+        (scratch / version).mkdir()
+        run(corbel, "image", "kubernetes", "--from", programs.kubernetes(version), "--version", version,
+            "--out", scratch / version / "image", "--no-push")
+    compare(f"Kubernetes {' to '.join(KUBERNETES)}, without container images", corbel,
+            *(scratch / version for version in KUBERNETES))
+
+
+def main(corbel: str, program: str):
+    with tempfile.TemporaryDirectory() as scratch:
+        kubernetes(corbel, Path(scratch))
+        debian(corbel, program, Path(scratch))
 
 
 if __name__ == "__main__":

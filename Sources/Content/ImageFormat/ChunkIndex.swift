@@ -59,11 +59,23 @@ struct ChunkIndex: Sendable, Hashable {
     /// The offset at which the last chunk ends, and the trailer starts.
     var end: Int64 { chunks.last?.range.upperBound ?? 0 }
 
+    /// Returns whether a range of the image consists of whole chunks, and `bytes` are those.
+    func verifies(_ bytes: ArraySlice<UInt8>, at range: Range<Int64>) -> Bool {
+        var rest = bytes
+        for chunk in chunks.drop(while: { $0.range.lowerBound < range.lowerBound }) where chunk.range.overlaps(range) {
+            guard chunk.range.lowerBound == range.upperBound - Int64(rest.count),
+                Chunk.ID(of: Array(rest.prefix(chunk.range.count))) == chunk.id
+            else { return false }
+            rest = rest.dropFirst(chunk.range.count)
+        }
+        return rest.isEmpty
+    }
+
     mutating func append(_ bytes: [UInt8]) {
         chunks.append(Chunk(id: Chunk.ID(of: bytes), range: end..<end + Int64(bytes.count)))
     }
 }
 
 extension ArraySlice<UInt8> {
-    fileprivate var bigEndianValue: UInt64 { reduce(0) { $0 << 8 | UInt64($1) } }
+    var bigEndianValue: UInt64 { reduce(0) { $0 << 8 | UInt64($1) } }
 }

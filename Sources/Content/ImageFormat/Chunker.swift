@@ -8,7 +8,7 @@ struct Chunker {
     /// The size in bytes below which a chunk is not worth its entry in the index.
     private static let minimumSize = 1 << 10
     /// How zlib starts a stream at compression level 6.
-    private static let marker: (UInt8, UInt8) = (0x78, 0x9C)
+    static let marker: (UInt8, UInt8) = (0x78, 0x9C)
 
     private var index = ChunkIndex()
     /// The bytes since the last cut.

@@ -7,8 +7,10 @@ extension ImageDelta {
 
     /// Returns the image's bytes from `offset` on. Chunks from seeds are verified, and fetched if they are damaged; the
     /// caller verifies the whole. The stream throws `serviceUnavailable` if a fetched range ends early.
-    public func bytes(from offset: Int64, fetch: @escaping Fetch) -> ByteStream {
-        let assembly = Assembly(self, from: offset, fetch: fetch)
+    ///
+    /// - Parameter patch: Yields missing chunks in place of `fetch`, as far as it can.
+    public func bytes(from offset: Int64, patch: ImagePatch? = nil, fetch: @escaping Fetch) -> ByteStream {
+        let assembly = Assembly(self, from: offset, patch: patch, fetch: fetch)
         return ByteStream(unfolding: { try await assembly.next() })
     }
 
@@ -28,6 +30,7 @@ extension ImageDelta {
 /// Performs the steps of a delta in order, each when its bytes are asked for.
 private actor Assembly {
     private let delta: ImageDelta
+    private let patch: ImagePatch?
     private let fetch: ImageDelta.Fetch
     private var steps: ArraySlice<ImageDelta.Step>
     /// The offset of the next byte.
@@ -35,10 +38,11 @@ private actor Assembly {
     /// The range that is being received, and the offset of its end.
     private var response: (bytes: ByteStream, end: Int64)?
 
-    init(_ delta: ImageDelta, from offset: Int64, fetch: @escaping ImageDelta.Fetch) {
+    init(_ delta: ImageDelta, from offset: Int64, patch: ImagePatch?, fetch: @escaping ImageDelta.Fetch) {
+        self.patch = patch
         self.delta = delta
         self.fetch = fetch
-        steps = delta.steps.drop { $0.range.upperBound <= offset }
+        steps = delta.steps[...]
         position = offset
     }
 
@@ -51,13 +55,16 @@ private actor Assembly {
     private func read() async throws -> [UInt8] {
         while true {
             if let received = try await receive() { return received }
-            guard let step = steps.popFirst() else {
+            steps = steps.drop { $0.range.upperBound <= position }
+            guard let step = steps.first else {
                 return Array(delta.trailer.dropFirst(Int(position - delta.index.end)))
             }
             let rest = position..<step.range.upperBound
             if let copied = await delta.copy(step) { return Array(copied.suffix(rest.count)) }
             try Task.checkCancellation()
-            response = (try await fetch(rest), rest.upperBound)
+            if let patched = try await patch?.bytes(startOf: rest) { return patched }
+            let range = await patch?.unpatched(startOf: rest) ?? rest
+            response = (try await fetch(range), range.upperBound)
         }
     }
 

@@ -27,18 +27,26 @@ public struct ImageDelta: Sendable {
     let steps: [Step]
     /// The rest of the image after its last chunk.
     let trailer: [UInt8]
+    /// The position of the seed of the same kind that has most of the image: the base of an ``ImagePatch``.
+    public let closestSeed: Int?
 
     /// Reads the indexes of `image` and of the seeds. A seed without a readable index is left out.
     public init(to image: ImageFile, from seeds: [ImageBytes]) async throws {
         let (index, trailer) = try await image.trailer()
         let wanted = Set(index.chunks.map(\.id))
         var locations: [ChunkIndex.Chunk.ID: Location] = [:]
+        var closest: (seed: Int, bytes: Int)?
         for (number, seed) in seeds.enumerated() {
-            guard let offered = try? await ImageFile(seed)?.trailer().index else { continue }
-            for chunk in offered.chunks where wanted.contains(chunk.id) && locations[chunk.id] == nil {
+            guard let file = try? await ImageFile(seed), let offered = try? await file.trailer().index else { continue }
+            let shared = offered.chunks.filter { wanted.contains($0.id) }
+            for chunk in shared where locations[chunk.id] == nil {
                 locations[chunk.id] = Location(seed: number, offset: chunk.range.lowerBound)
             }
+            let (bytes, header) = (shared.map(\.range).byteCount, image.header)
+            let isAlike = file.header.kind == header.kind && file.header.architecture == header.architecture
+            if isAlike, bytes > closest?.bytes ?? -1 { closest = (number, bytes) }
         }
+        closestSeed = closest?.seed
         self.index = index
         self.seeds = seeds
         self.trailer = trailer
@@ -48,8 +56,8 @@ public struct ImageDelta: Sendable {
     /// The number of bytes to fetch, including the trailer.
     public var fetchedBytes: Int64 { Int64(fetches.reduce(trailer.count) { $0 + $1.range.count }) }
 
-    /// The number of range requests, including those for footer and index.
-    public var requestCount: Int { fetches.count + 2 }
+    var missingRanges: [Range<Int64>] { fetches.map(\.range) }
+    var missingChunks: [Range<Int64>] { fetches.flatMap { index.chunks[$0.chunks].map(\.range) } }
 
     private var fetches: [Step] { steps.filter { $0.source == nil } }
 

@@ -22,6 +22,8 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
     public static let systemImage = MediaType("application/vnd.corbel.system.v1")
     /// A Kubernetes image. It is the type of the artifact and of its only layer, which hosts mount.
     public static let kubernetesImage = MediaType("application/vnd.corbel.kubernetes.v1")
+    /// A patch between two such images. It is the type of the artifact and of its layers.
+    public static let imagePatch = MediaType("application/vnd.corbel.patch.v1")
     /// An installer. It is the type of the artifact and of its only layer, the ISO.
     public static let installer = MediaType("application/vnd.corbel.installer.v1")
     /// A pack: its configuration is the Pack as JSON, and its layers are the Pack's charts and manifests.

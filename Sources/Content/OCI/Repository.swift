@@ -31,6 +31,18 @@ public struct Repository: Sendable, Hashable, Comparable, LosslessStringConverti
         Repository(valid: "\(project)/snapshots/\(name)")
     }
 
+    /// The repository of the patches that yield an image file. The tag of each is the hexadecimal digest of the file
+    /// that it starts from.
+    public static func patches(to image: Digest, of project: String) -> Repository {
+        Repository(valid: "\(project)/corbel-patches/\(image.hexadecimal)")
+    }
+
+    /// The image file whose patches are in this repository; `nil` for any other repository.
+    public var patchedImage: Digest? {
+        let image = Digest("sha256:" + description.suffix(64))
+        return image.flatMap { self == .patches(to: $0, of: project) ? $0 : nil }
+    }
+
     /// The first component.
     public var project: String { String(description.prefix { $0 != "/" }) }
 

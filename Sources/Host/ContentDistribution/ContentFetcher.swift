@@ -17,6 +17,8 @@ public struct ContentFetcher: Sendable {
     let sources: @Sendable () async -> ContentSources
     /// Returns how many bytes images may still take on the disk.
     let room: @Sendable () async throws -> Int64
+    /// The number of missing bytes of an image from which the hub is asked for a patch.
+    public var patchThreshold = ImagePatch.threshold
 
     public init(
         registry: Registry, images: HostImages, sources: @escaping @Sendable () async -> ContentSources,
@@ -82,12 +84,16 @@ public struct ContentFetcher: Sendable {
                     if area != .layers, let error = try await lackOfRoom(for: size - offset, of: item) {
                         return ByteStream { $0.finish(throwing: error) }
                     }
-                    let chunks: ByteStream
-                    if let image, let delta = try await images.delta(to: image, cachedIn: registry, area) {
-                        chunks = delta.bytes(from: offset) { try await source.readBlob(digest, in: origin, range: $0) }
-                    } else {
-                        chunks = try await source.readBlob(digest, in: origin, from: offset)
+                    let download = image.map {
+                        ImageDownload(image: $0, digest: digest, source: source, origin: origin, fetcher: self)
                     }
+                    let isAtHub = origin != item.repository
+                    let chunks =
+                        if let bytes = try await download?.bytes(from: offset, patchedBy: isAtHub ? sources : nil) {
+                            bytes
+                        } else {
+                            try await source.readBlob(digest, in: origin, from: offset)
+                        }
                     return Self.gathering(chunks) { await progress(Int((offset + $0) * 100 / max(1, size))) }
                 }
             } catch let error as StatusError where error.reason == .requestEntityTooLarge {

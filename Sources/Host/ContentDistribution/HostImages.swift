@@ -9,6 +9,8 @@ import Registry
 
 /// Which image files this host accepts, and which it has already (`docs/decisions/image-files.md`).
 public struct HostImages: Sendable {
+    typealias Seed = (digest: Digest?, bytes: ImageBytes)
+
     /// The most images of the cache that a download takes chunks from.
     private static let seedLimit = 8
 
@@ -59,32 +61,19 @@ public struct HostImages: Sendable {
         try await image.verifyContent()
     }
 
-    /// Plans the download of an image; `nil` if the host has nothing to take chunks from.
-    func delta(to image: ImageFile, cachedIn registry: Registry, _ area: ContentItem.Area) async throws -> ImageDelta? {
-        let repository = area.repository
-        let cached = try await registry.blobs(in: repository).prefix(Self.seedLimit).map {
-            ImageBytes(blob: $0.digest, size: $0.size, in: repository, of: registry)
-        }
-        let seeds = await slotContents() + cached
-        guard !seeds.isEmpty else { return nil }
-        let delta = try await ImageDelta(to: image, from: seeds)
-        logger.info(
-            "fetching the missing chunks of an image",
-            metadata: [
-                "image": "\(image.header.name):\(image.header.version)", "bytes": "\(image.size)",
-                "missingBytes": "\(delta.fetchedBytes)",
-            ])
-        return delta
-    }
-
-    /// Returns the complete images in the slots. A slot that cannot be read only makes a download larger.
-    private func slotContents() async -> [ImageBytes] {
-        var contents: [ImageBytes] = []
+    /// Returns the images that a download can take chunks from: those in the slots, then the newest of the cache.
+    func seeds(cachedIn registry: Registry, _ area: ContentItem.Area) async throws -> [Seed] {
+        var seeds: [Seed] = []
         for slot in [Slot.a, .b] {
+            // A slot that cannot be read only makes a download larger.
             guard case .complete(let image)? = try? await slots.content(of: slot), image.byteCount > 0 else { continue }
-            contents.append(ImageBytes(size: image.byteCount) { try await slots.read($0, of: slot) })
+            let bytes = ImageBytes(size: image.byteCount) { try await slots.read($0, of: slot) }
+            seeds.append((Digest(image.digest), bytes))
         }
-        return contents
+        return seeds
+            + (try await registry.blobs(in: area.repository)).prefix(Self.seedLimit).map {
+                ($0.digest, ImageBytes(blob: $0.digest, size: $0.size, in: area.repository, of: registry))
+            }
     }
 
     /// A key that cannot be read is an error, since without keys every image would pass.

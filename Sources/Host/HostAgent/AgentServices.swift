@@ -63,12 +63,14 @@ struct AgentServices: Sendable {
             owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
         system = SystemLink(registration, hub: hub, machine: link, trials: trials, time: effects.time, logger: logger)
         let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
-        let fetcher = ContentFetcher(
+        var fetcher = ContentFetcher(
             registry: Registry(
                 directory: record.contentDirectory, files: effects.files, time: effects.time, random: effects.random),
             images: HostImages(
                 keyDirectory: record.trustedKeyDirectory, files: effects.files, slots: effects.slots, logger: logger),
             sources: { await clients.sources() }, room: { try await record.imageRoom() })
+        // A hub at the site sends the chunks sooner than it computes a patch.
+        if configuration.isLocallyManaged { fetcher.patchThreshold = .max }
         cache = ContentCache(fetcher, time: effects.time, logger: logger)
     }
 

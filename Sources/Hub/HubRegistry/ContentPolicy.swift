@@ -22,7 +22,7 @@ public struct ContentPolicy: RegistryPolicy {
 
     public func admit(_ digest: Digest, tag: String?, to repository: Repository, by user: UserInfo) async throws {
         let project = repository.project
-        guard repository != .bundles(of: project) else {
+        guard repository != .bundles(of: project), repository.patchedImage == nil else {
             throw StatusError(.forbidden, "only the hub writes to \(repository): choose another name")
         }
         guard let trusted = try await trustedKeys(of: project)?.map(\.keyID) else { return }

@@ -73,7 +73,7 @@ struct ContentUse {
     /// Whether a tag has to stay although no object names it.
     func keepsTag(in repository: Repository, isImageFile: Bool) -> Bool {
         let name = repository.description.split(separator: "/").dropFirst().first ?? ""
-        if name == "packs" || repository == .bundles(of: project) { return false }
+        if name == "packs" || repository == .bundles(of: project) || repository.patchedImage != nil { return false }
         // Clusters use only the repositories that are named after a registry. The others, such as that of the
         // installers, are for users.
         guard name.contains(".") || name.hasPrefix("localhost") else { return true }

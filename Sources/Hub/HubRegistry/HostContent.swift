@@ -11,7 +11,8 @@ import Synchronization
 
 /// Decides what a host may pull: the system, Kubernetes and container images of its cluster's revisions, and for a
 /// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task,
-/// and one that prepares a restore the archive of its snapshot. A container image includes its signatures.
+/// and one that prepares a restore the archive of its snapshot. A container image includes its signatures, and
+/// an image file the patches that yield it.
 final class HostContent: Sendable {
     /// An image in the registry.
     private struct Image: Hashable {
@@ -41,6 +42,12 @@ final class HostContent: Sendable {
         case .pullManifest(let reference, let repository):
             requested = Image(repository: repository, reference: reference)
         default: return false
+        }
+        if let image = requested.repository.patchedImage {
+            guard try await allows(.pullBlob(image, .content(of: requested.repository.project)), user) else {
+                return false
+            }
+            return try await isPatch(requested)
         }
         guard let host = HostIdentity(user), host.namespace == requested.repository.project,
             let edgeHost = try await client.find(EdgeHost.self, namespace: host.namespace, name: host.name),
@@ -76,6 +83,15 @@ final class HostContent: Sendable {
         // The site may be running an update that was created after the backup.
         return try await !client.list(ClusterRevision.self, namespace: host.namespace).contains {
             $0.hasLayerContent(name)
+        }
+    }
+
+    /// The repositories of a project share their blobs, so a digest has to be that of a segment.
+    private func isPatch(_ requested: Image) async throws -> Bool {
+        guard case .digest(let digest) = requested.reference else { return true }
+        let tags = try await registry.tags(in: requested.repository).map(ManifestReference.tag)
+        return try await manifests(from: tags, in: requested.repository).contains {
+            $0.layers.contains { $0.digest == digest }
         }
     }
 

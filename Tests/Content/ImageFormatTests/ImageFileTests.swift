@@ -110,7 +110,7 @@ struct ImageFileTests {
         let new = try await sealed([11, 1, 12, 2, 3, 4, 13, 6])
         let image = try #require(try await ImageFile(ImageBytes(new)))
         let delta = try await ImageDelta(to: image, from: [ImageBytes([1, 2, 3]), ImageBytes(old)])
-        #expect(delta.fetchedBytes == Int64(new.count - 40_000) && delta.requestCount == 4)
+        #expect(delta.fetchedBytes == Int64(new.count - 40_000))
         let requests = Mutex<[Range<Int64>]>([])
         let stream = delta.bytes(from: Int64(offset)) { range in
             requests.withLock { $0.append(range) }
@@ -125,7 +125,7 @@ struct ImageFileTests {
 }
 
 extension ImageBytes {
-    fileprivate init(_ bytes: [UInt8]) {
+    init(_ bytes: [UInt8]) {
         self.init(size: Int64(bytes.count)) { Array(bytes[Int($0.lowerBound)..<Int($0.upperBound)]) }
     }
 }

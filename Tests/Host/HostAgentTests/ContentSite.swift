@@ -175,10 +175,11 @@ final class ContentSite: Sendable {
             try peer($0.offset, as: name, isAhead: $0.element < host)
         }
         let sources = ContentSources(peers: peers, hub: hub, project: "default", time: time)
-        let fetcher = ContentFetcher(
+        var fetcher = ContentFetcher(
             registry: Registry(in: "\(directory)/\(host)"),
             images: HostImages(keyDirectory: keyDirectory, files: LinuxFiles(), slots: slots, logger: logger),
             sources: { sources }, room: { self.room.withLock { $0 } })
+        fetcher.patchThreshold = 200_000
         let cache = ContentCache(fetcher, time: time, logger: logger)
         caches.withLock { $0[host] = cache }
         return cache

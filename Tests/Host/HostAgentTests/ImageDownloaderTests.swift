@@ -3,9 +3,11 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import HostStateMachine
+import ImageFormat
 import OCI
 import Registry
 import Synchronization
+import TestImages
 import TestSupport
 import Testing
 
@@ -44,6 +46,32 @@ struct ImageDownloaderTests {
             try await overwrite(in: "w/blobs/systems", of: site, with: present)
             try await download(at: site)
             #expect(site.hub.sent.count == (present == Self.image ? 1 : 2))
+        }
+    }
+
+    @Test("A host that has an older image gets the newer one from the hub's patch, and keeps no segment")
+    func appliesPatch() async throws {
+        let update = try await ImageUpdate()
+        try await ContentSite.with(serving: []) { site in
+            let (hub, host) = (site.hub.registry, site["w"].registry)
+            let old = try await host.writeBlob(update.old, as: .bytes, in: Self.repository)
+            let new = try await hub.writeBlob(update.new, as: .bytes, in: RecordingHub.content)
+            let file = try await ImageFile(
+                ImageBytes(blob: new.digest, size: new.size, in: RecordingHub.content, of: hub))
+            let base = ImageBytes(blob: old.digest, size: old.size, in: Self.repository, of: host)
+            let patches = Repository.patches(to: new.digest, of: "default")
+            var layers: [Descriptor] = []
+            try await PatchBuilder().build(to: try #require(file), from: base) { segment, frame in
+                try await hub.writeBlob(frame, as: .imagePatch, in: patches)
+                layers.append(segment.layer)
+            }
+            let manifest = try ImageManifest(
+                artifactType: .imagePatch, configuration: try await site.hub.add("{}"), layers: layers)
+            try await hub.writeManifest(manifest, tag: old.digest.hexadecimal, in: patches)
+
+            #expect(try await site["w"].fetch(.blob(new.digest, .systems)))
+            #expect(site.hub.ranges.withLock { $0.reduce(0) { $0 + $1.count } } < 20_000)
+            #expect(try await host.blobs(in: ContentItem.Area.layers.repository).isEmpty)
         }
     }
 

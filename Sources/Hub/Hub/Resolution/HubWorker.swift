@@ -1,5 +1,6 @@
 import CorbelAPI
 import Helm
+import HubRegistry
 import Packs
 import Planning
 import Profiles
@@ -14,7 +15,7 @@ public enum HubWorker {
 
     /// Performs the hub's jobs until it has no more.
     public static func serve() async throws {
-        try await Workers.serve(Helm.jobs + PackDraft.jobs + [validating, resolving])
+        try await Workers.serve(Helm.jobs + PackDraft.jobs + PatchService.jobs + [validating, resolving])
     }
 
     private static let resolver = ProfileResolver(parse: TemplateCache().template)
