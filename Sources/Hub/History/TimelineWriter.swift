@@ -86,7 +86,7 @@ public struct TimelineWriter: Sendable {
         return name.map { EdgeCluster.key(namespace: key.namespace, name: $0) }
     }
 
-    private func logging(_ write: () async throws -> Void) async {
+    func logging(_ write: () async throws -> Void) async {
         do {
             try await write()
         } catch {

@@ -7,7 +7,6 @@ import HostRegistration
 import OCI
 public import Registry
 public import ResourceClient
-import Synchronization
 
 /// `/v2/` at the hub: the distribution API with the hub's permissions and bandwidth limits, and the hub's own
 /// operations on content.
@@ -25,13 +24,19 @@ public struct HubRegistryHandler: RequestHandler {
 
     public init(
         registry: Registry, bandwidth: ImageBandwidth, client: any ResourceClient, authorizer: any Authorizer,
-        imageRetention: Duration = Garbage.imageRetention
+        patches: PatchService? = nil, imageRetention: Duration = Garbage.imageRetention
     ) {
         policy = ContentPolicy(registry: registry, client: client, authorizer: authorizer)
         let authorizer = RegistryAuthorizer(registry: registry, client: client, authorizer: authorizer)
         distribution = RegistryHandler(
             registry: registry, projects: { try await client.list(Namespace.self).map(\.name) },
-            authorize: { try await authorizer.authorize($0, $1) })
+            authorize: { access, user in
+                try await authorizer.authorize(access, user)
+                guard case .pullManifest(.tag(let tag), let repository) = access, HostIdentity(user) != nil else {
+                    return
+                }
+                try await patches?.prepare(tag, in: repository)
+            })
         self.authorizer = authorizer
         collector = BlobCollector(registry: registry, client: client, imageRetention: imageRetention)
         distribution.policy = policy
@@ -69,10 +74,8 @@ public struct HubRegistryHandler: RequestHandler {
             default: break
             }
             let response = await distribution.handle(request)
-            guard bandwidth.isLimited, case .content(let content) = response,
-                let site = try await site(of: request.user)
-            else { return response }
-            return .content(limited(content, to: site))
+            guard case .content(let content) = response, let host = HostIdentity(request.user) else { return response }
+            return .content(bandwidth.limiting(content, for: host))
         } catch {
             return .failure(error as? StatusError ?? StatusError(.internalError, "unexpected error: \(error)"))
         }
@@ -135,26 +138,5 @@ public struct HubRegistryHandler: RequestHandler {
         guard let name = request.parameter("project") else { return nil }
         if Repository(name)?.project == name { return name }
         throw StatusError(.badRequest, "query parameter project: \"\(name)\" is not the name of a project")
-    }
-
-    /// Returns the key of the per-site rate limit, a host's cluster; `nil` for any other user.
-    private func site(of user: UserInfo) async throws -> String? {
-        guard let identity = HostIdentity(user) else { return nil }
-        let host = try await client.find(EdgeHost.self, namespace: identity.namespace, name: identity.name)
-        return "\(identity.namespace)/\(host?.consumerCluster ?? "")"
-    }
-
-    private func limited(_ content: APIResponse.Content, to site: String) -> APIResponse.Content {
-        let unsent = Mutex<ArraySlice<UInt8>>([])
-        var limited = content
-        limited.read = { [bandwidth] offset in
-            var bytes = unsent.withLock { $0 }
-            if bytes.isEmpty { bytes = try await content.read(offset)[...] }
-            let chunk = Array(bytes.prefix(ImageBandwidth.chunkSize))
-            unsent.withLock { [bytes] in $0 = bytes.dropFirst(chunk.count) }
-            try await bandwidth.wait(toSend: chunk.count, to: site)
-            return chunk
-        }
-        return limited
     }
 }

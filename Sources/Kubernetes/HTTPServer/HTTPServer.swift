@@ -43,6 +43,8 @@ public struct HTTPServer: Service {
         public var memoryBudget = 256 << 20
         /// Paces the TLS handshakes. Set it to read its count; otherwise the server creates its own.
         public var handshakes: HandshakeQueue?
+        /// Is told of the traffic of hosts.
+        public var traffic: TrafficObserver?
         /// The maximum number of open connections.
         public var connectionLimit: Int = ConnectionLimit.fitting(openFiles: OpenFileLimit.current)
 
@@ -161,7 +163,8 @@ public struct HTTPServer: Service {
             certificate: certificate, responder: responder, bodyLimit: configuration.bodyLimit,
             requestBudget: requestBudget, responseBudget: responseBudget,
             connections: ClientConnections(limit: configuration.connectionLimit, logger: logger),
-            handshakes: configuration.handshakes ?? HandshakeQueue(time: SystemClock(), logger: logger), http1: http1)
+            handshakes: configuration.handshakes ?? HandshakeQueue(time: SystemClock(), logger: logger),
+            traffic: configuration.traffic, http1: http1)
     }
 
     private var address: String {

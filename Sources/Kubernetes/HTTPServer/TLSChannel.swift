@@ -40,13 +40,14 @@ struct TLSChannel: ServerChildChannel {
     private let responseBudget: MemoryBudget
     private let connections: ClientConnections
     private let handshakes: HandshakeQueue
+    private let traffic: TrafficObserver?
 
     /// - Parameter http1: Handles HTTP/1.1 requests.
     init(
         certificate: ServingCertificate, responder: AuthenticatingResponder, bodyLimit: Int,
         requestBudget: MemoryBudget,
         responseBudget: MemoryBudget, connections: ClientConnections, handshakes: HandshakeQueue,
-        http1: @escaping HTTPChannelHandler.Responder
+        traffic: TrafficObserver?, http1: @escaping HTTPChannelHandler.Responder
     ) {
         self.certificate = certificate
         self.http1 = HTTP1Channel(responder: http1, configuration: Self.http1Configuration)
@@ -56,6 +57,7 @@ struct TLSChannel: ServerChildChannel {
         self.responseBudget = responseBudget
         self.connections = connections
         self.handshakes = handshakes
+        self.traffic = traffic
     }
 
     static var http1Configuration: HTTP1Channel.Configuration {
@@ -78,6 +80,7 @@ struct TLSChannel: ServerChildChannel {
             let peer = PeerHandler(
                 source: channel.remoteAddress?.ipAddress ?? "", tls: tls, connections: connections)
             let hello = ClientHelloHandler()
+            if let traffic { try pipeline.addHandler(TrafficHandler(of: peer, observer: traffic)) }
             try pipeline.addHandlers([hello, CiphertextTrimHandler(), tls, PlaintextTrimHandler(), peer, handshake])
             let arrival = channel.eventLoop.makePromise(of: Void.self)
             hello.arrival = arrival

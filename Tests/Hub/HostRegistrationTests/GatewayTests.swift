@@ -162,6 +162,22 @@ struct GatewayTests {
             ])
     }
 
+    @Test("The traffic of a cluster's hosts is added up by month, once it is much or old")
+    func recordsTraffic() async throws {
+        let recorder = TrafficRecorder(timeline: timeline)
+        func months() async throws -> [[Int64]] {
+            for _ in 0..<2 { await recorder.writeDue() }
+            let stored = try await site.hub.client.find(Timeline.self, namespace: "default", name: "site")
+            return (stored?.traffic ?? []).map { [$0.downloaded, $0.uploaded] }
+        }
+        recorder.record(user: site.host.name, sent: 2_000_000, received: 10)
+        recorder.record(user: site.worker.name, sent: 3_000_000, received: 20)
+        recorder.record(user: site.secondHost.name, sent: 1, received: 2)
+        #expect(try await months() == [[5_000_000, 30]])
+        site.hub.clock.pass(.seconds(32 * 86_400))
+        #expect(try await months() == [[5_000_000, 30], [1, 2]])
+    }
+
     @Test("A host adds to the history of its own cluster only, and not in the name of a person or another host")
     func takesUploads() async throws {
         let now = site.hub.clock.now

@@ -4,6 +4,7 @@ import Effects
 import HostRegistration
 import Registry
 import ResourceClient
+import ResourceStore
 import Synchronization
 import TestSupport
 import Testing
@@ -25,13 +26,15 @@ struct ImageBandwidthTests {
     private static let digest = "sha256:" + String(repeating: "0", count: 64)
 
     /// Sends the first chunk of an image to each host, and returns the rate limiter's waits.
-    private func waits(total: Double?, perSite: Double?, hosts: [String]) async throws -> [Duration] {
-        let client = APIServer.inMemory().client(as: HubServer.systemUser)
+    private func waits(total: Double?, perSite: Double?, hosts: [String], own: Int? = nil) async throws -> [Duration] {
+        let store = MemoryStore()
+        let client = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         _ = try await client.create(Namespace(name: "default"), by: "test")
         for name in ["shop-1", "shop-2"] {
             var cluster = EdgeCluster.sample(name)
             // While the hub does not know what a site runs, its hosts may download every image.
             cluster.annotations = ["corbel.dev/restored": "2026-01-01T00:00:00Z"]
+            if name == "shop-1" { cluster.downloadRate = own }
             _ = try await client.create(cluster, by: "test")
         }
         var uids: [String: String] = [:]
@@ -46,7 +49,9 @@ struct ImageBandwidthTests {
         let files = MemoryFiles(["/r/blobs/default/" + Self.digest.dropFirst("sha256:".count): image])
         let registry = HubRegistryHandler(
             registry: Registry(directory: "/r", files: files, time: time, random: CountedRandom()),
-            bandwidth: ImageBandwidth(total: total, perSite: perSite, time: time), client: client,
+            bandwidth: ImageBandwidth(
+                total: total, perSite: perSite, objects: ObjectCache(store: store, registry: .hub), time: time),
+            client: client,
             authorizer: MastersAuthorizer())
         for host in hosts {
             let user = HostIdentity(namespace: "default", name: host).user(uid: uids[host] ?? "")
@@ -72,6 +77,12 @@ struct ImageBandwidthTests {
         let waits = try await waits(total: 1, perSite: 100, hosts: ["till-1", "till-3"])
         try #require(waits.count == 2)
         #expect(waits[0] < waits[1])
+    }
+
+    @Test("A cluster's own limit replaces that of the hub's option")
+    func clusterHasOwnLimit() async throws {
+        let own = try await waits(total: nil, perSite: 100, hosts: ["till-1", "till-3"], own: 1000)
+        #expect(try await own == waits(total: nil, perSite: 1, hosts: ["till-1"]))
     }
 
     @Test("Without a limit, nothing waits")

@@ -6,20 +6,33 @@ import ControlLoop
 import CorbelAPI
 import EffectsLinux
 import HostRegistration
+import Logging
 import OCI
 import Registry
 import ResourceClient
+import ResourceStore
+import TestImages
 import TestSupport
 import Testing
+import Workers
 
 @testable import Hub
 @testable import HubRegistry
 
 @Suite("Access to the registry, and its garbage")
 struct RegistryAccessTests {
-    private let client = APIServer.inMemory().client(as: HubServer.systemUser)
+    private let store = MemoryStore()
+    private let client: any ResourceClient
 
     private let registry = Registry(directory: "/r", files: MemoryFiles(), time: ManualClock(), random: CountedRandom())
+
+    private let patches: PatchService
+
+    init() {
+        client = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
+        patches = PatchService(
+            registry: registry, workers: .inProcess, time: ManualClock(), logger: Logger(label: "test"))
+    }
 
     /// Returns the digest of one of nine images.
     private static func digest(_ image: Int) -> String { Digest(of: [UInt8(image)]).description }
@@ -29,9 +42,10 @@ struct RegistryAccessTests {
         _ method: String, _ path: String, _ user: UserInfo, confirm: String = "", body: [UInt8] = []
     ) async -> Int {
         let handler = HubRegistryHandler(
-            registry: registry, bandwidth: ImageBandwidth(total: nil, perSite: nil, time: SystemClock()),
-            client: client,
-            authorizer: MastersAuthorizer())
+            registry: registry,
+            bandwidth: ImageBandwidth(
+                total: nil, perSite: nil, objects: ObjectCache(store: store, registry: .hub), time: SystemClock()),
+            client: client, authorizer: MastersAuthorizer(), patches: patches)
         switch await handler.handle(
             APIRequest(method: method, path: "/v2/" + path, query: [("confirm", confirm)], body: body, user: user))
         {
@@ -102,6 +116,30 @@ struct RegistryAccessTests {
         host = try await client.create(host, by: "test")
         let worker = HostIdentity(namespace: "default", name: "worker").user(uid: host.uid)
         #expect(await [status(ofImage: 10, till), status(ofImage: 10, worker)] == [200, 403])
+    }
+
+    @Test("The hub computes a patch for a host that may have its result, and serves nothing else in its repository")
+    func servesPatch() async throws {
+        let (till, update, content) = (
+            try await createShop(), try await ImageUpdate(), Repository.content(of: "default")
+        )
+        let old = try await registry.writeBlob(update.old, as: .systemImage, in: content).digest
+        let new = try await registry.writeBlob(update.new, as: .systemImage, in: content).digest
+        let repository = Repository.patches(to: new, of: "default")
+        let path = "\(repository)/manifests/\(old.hexadecimal)"
+        #expect(await status("GET", path, till) == 403)
+        var revision = ClusterRevision(try await client.get(ClusterRevision.key(namespace: "default", name: "r1")))
+        try await client.delete(revision.key)
+        (revision.resourceVersion, revision.spec["os", "image"]) = ("", .string("os@\(new)"))
+        _ = try await client.create(revision, by: "test")
+
+        #expect(await status("GET", path, till) == 429)
+        #expect(await status("GET", "\(repository)/manifests/\(Self.digest(1).suffix(64))", till) == 404)
+        async let _ = patches.run()
+        try await until { await status("GET", path, till) == 200 }
+        let layer = try #require(try await registry.manifest(.tag(old.hexadecimal), in: repository)?.layers.first)
+        #expect(await status("GET", "\(repository)/blobs/\(layer.digest)", till) == 200)
+        #expect(await status("GET", "\(repository)/blobs/\(Self.digest(7))", till) == 403)
     }
 
     @Test("A host pulls the signatures of its cluster's images, and of no others", arguments: [("1", 200), ("2", 403)])

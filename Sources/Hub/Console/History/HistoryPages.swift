@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Operations
+import Revisions
 import WebUI
 
 /// The timeline of a cluster and the usage of its hosts. The hub has both, so they also show while a site is offline.
@@ -21,7 +22,29 @@ enum HistoryPages {
         let content = try await history(of: Array(names.prefix(hostLimit)), cluster: cluster.name, context) { _ in true
         }
         let note = "The graphs show the first \(hostLimit) hosts. The page of each host has its own."
-        return details.page { HTML([names.count > hostLimit ? .notice(note) : HTML(), content]) }
+        let timeline = try await context.find(Timeline.self, in: cluster.namespace, name: cluster.name)
+        return details.page {
+            HTML.stack {
+                if names.count > hostLimit { HTML.notice(note) }
+                content
+                traffic(timeline?.traffic ?? [], of: cluster)
+            }
+        }
+    }
+
+    private static func traffic(_ months: [MonthlyTraffic], of cluster: EdgeCluster) -> HTML {
+        let limit = cluster.downloadRate.map { " Downloads of images are limited to \($0) kbit/s." } ?? ""
+        let rows = months.reversed().map { month -> [HTML] in
+            let bytes = [month.downloaded, month.uploaded, month.downloaded + month.uploaded]
+            return ([month.month] + bytes.map { ByteCount.text($0) }).map { HTML(text: $0) }
+        }
+        return .card("Traffic", subtitle: "Between the site and the hub, without the headers of TCP and IP." + limit) {
+            if rows.isEmpty {
+                HTML.paragraph("Nothing has been recorded yet. The traffic of an idle site is added every six hours.")
+            } else {
+                HTML.table(["Month (UTC)", "Downloaded", "Uploaded", "Total"], rows)
+            }
+        }
     }
 
     private static func host(_ context: PageContext) async throws -> any Page {

@@ -66,7 +66,8 @@ struct HubAPI: Sendable {
         // A request passes these from the last to the first.
         let impersonation = ImpersonationHandler(router, authorizer: hub.access.authorizer)
         let sessions = hub.access.identities.endingStreams(of: impersonation)
-        let hosts = HostLimitHandler(RevocationHandler(sessions, client: hub.client), time: hub.environment.time)
+        let revocation = RevocationHandler(sessions, objects: hub.access.hosts.objects)
+        let hosts = HostLimitHandler(revocation, time: hub.environment.time)
         let audit = AuditHandler(
             hosts, log: hub.audit, time: hub.environment.time,
             readOnlyPaths: [
@@ -81,10 +82,11 @@ struct HubAPI: Sendable {
     private func userRoutes() -> Routes {
         let (configuration, authorizer) = (hub.environment.configuration, hub.access.authorizer)
         let bandwidth = ImageBandwidth(
-            total: configuration.imageRate, perSite: configuration.imageRatePerSite, time: hub.environment.time)
+            total: configuration.imageRate, perSite: configuration.imageRatePerSite, objects: hub.access.hosts.objects,
+            time: hub.environment.time)
         let registry = HubRegistryHandler(
             registry: hub.userRegistry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer,
-            imageRetention: configuration.imageRetention)
+            patches: hub.patches, imageRetention: configuration.imageRetention)
         var planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer, time: hub.environment.time) {
             [hub] in try await hub.description(for: $0)
         }
@@ -110,7 +112,8 @@ struct HubAPI: Sendable {
         let (client, time) = (hub.client, hub.environment.time)
         var registration = RegistrationHandler(
             client: client, ca: hub.keys.hostCA, time: time, random: hub.environment.random, monitor: hub.heartbeats,
-            budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions)
+            budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions,
+            authorizer: hub.access.hosts)
         registration.keyAnnouncements = KeyAnnouncement.digest(of: hub.keys.rotation.announcements)
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)

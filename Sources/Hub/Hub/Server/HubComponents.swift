@@ -6,6 +6,7 @@ import HTTPServer
 import Helm
 import History
 import HostRegistration
+import HubRegistry
 import HubStorage
 import Logging
 import PKI
@@ -29,12 +30,14 @@ struct HubComponents: Sendable {
     let registry: Registry
     /// The same registry for what users push and import.
     let userRegistry: Registry
+    let patches: PatchService
     let hostBudget: HostWriteBudget
     let server: APIServer
     /// The API, as ``HubServer/systemUser``.
     let client: any ResourceClient
     let audit: AuditLog
     let timeline: TimelineWriter
+    let traffic: TrafficRecorder
     let heartbeats: HeartbeatMonitor
     let sessions: HostSessions
     let peers: HubPeers
@@ -60,6 +63,7 @@ struct HubComponents: Sendable {
         registry = Registry(
             storage: QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: true, time: time), time: time,
             random: environment.random)
+        patches = PatchService(registry: registry, workers: environment.workers, time: time, logger: environment.logger)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys, hostBudget, in: environment)
         // Last, since it takes longest.
@@ -67,6 +71,7 @@ struct HubComponents: Sendable {
         server = environment.apiServer(for: store, access, plugins + [plans])
         client = server.client(as: HubServer.systemUser)
         timeline = TimelineWriter(client: client, time: time, logger: environment.logger)
+        traffic = TrafficRecorder(timeline: timeline)
         try await BootstrapObjects(client: client).create()
         try await access.bootstrap(client)
         audit = try await environment.openAudit()
@@ -74,7 +79,7 @@ struct HubComponents: Sendable {
         sessions = HostSessions(time: time)
         peers = HubPeers(
             client: client, time: time, random: environment.random, logger: environment.logger,
-            clients: { try peerClients.client(of: $0, pool: $1) })
+            onLoss: heartbeats.recordLossOfHub, clients: { try peerClients.client(of: $0, pool: $1) })
         messenger = SiteMessenger(sessions: sessions, peers: peers, time: time)
         importer = RegistryImporter(
             store: userRegistry, workers: environment.workers, policy: environment.configuration.destinations,

@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import HTTPServer
+import History
 import HostRegistration
 import HubStorage
 import Identity
@@ -28,6 +29,7 @@ struct HubListener: Sendable {
             privateKey: serving.key.bytes, clientCAs: (hub.keys.cas + [hub.keys.hostCA]).map { $0.certificate.bytes },
             namedCertificate: custom.presented)
         settings.handshakes = hub.handshakes
+        settings.traffic = hub.traffic.record
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
         self.hub = hub
         self.ports = ports

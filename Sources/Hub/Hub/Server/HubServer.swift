@@ -7,6 +7,7 @@ public import Effects
 public import Forecasts
 import HTTPServer
 import History
+import HubRegistry
 import HubStorage
 public import Identity
 public import Logging
@@ -94,7 +95,8 @@ public struct HubServer: Sendable {
             .cancelling("watch timers", hub.server.run),
             .cancelling("disk reserve", reserve.run),
             .cancelling("administration", api.administration.run),
-            .cancelling("timelines", hub.timeline.run), .cancelling("site gateway", api.gateway.run),
+            .cancelling("timelines", hub.timeline.run), .cancelling("traffic", hub.traffic.run),
+            .cancelling("site gateway", api.gateway.run), .cancelling("patches", hub.patches.run),
         ]
         if runsControllers {
             services += [.cancelling("fleet metrics", api.fleet.run)] + (try hub.backgroundServices())

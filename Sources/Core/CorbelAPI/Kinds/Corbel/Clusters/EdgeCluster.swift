@@ -23,6 +23,11 @@ public struct EdgeCluster: TypedResource, JSONView {
             "spec.airGapped",
             "Whether the site reaches no registry but the hub's. A container image that the hub lacks then blocks an "
                 + "update.", .omitEmpty, .immediate(because: "only plans read it"))
+        public let downloadRate = Field<Int?>(
+            "spec.downloadRateKbps",
+            "The bandwidth at which the hub sends images to the site, in kbit/s. If unset, the hub's "
+                + "`--image-rate-per-site` applies.", .range(100...100_000_000),
+            .immediate(because: "it changes only the speed of downloads"))
         public let isFIPS = Field<Bool>(
             "spec.fips",
             "Whether the cluster accepts only packs that are FIPS builds, and hosts whose kernel is in FIPS mode.",

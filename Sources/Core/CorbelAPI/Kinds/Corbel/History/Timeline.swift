@@ -1,8 +1,11 @@
-/// What has happened to the cluster of the same name in the last 30 days.
+/// What has happened to the cluster of the same name in the last 30 days, and its traffic by month.
 public struct Timeline: TypedResource, JSONView {
     public final class Fields: Sendable {
         public let events = Field<[TimelineEvent]>(
             "events", "The events, oldest first.", .count(0...Timeline.capacity), .omitEmpty)
+        public let traffic = Field<[MonthlyTraffic]>(
+            "traffic", "The traffic between the site and the hub in the last months, oldest first.",
+            .count(0...MonthlyTraffic.limit), .omitEmpty)
     }
 
     public static let fields = Fields()
