@@ -238,14 +238,21 @@ clean: ## removes what was built
 
 ##@ Releases
 
-# No program loads these as libraries. Without the table of exported symbols they are a tenth smaller, also in memory.
-# Debug information would be a large part of each, and of every system that hosts download.
-RELEASE_BUILD := swift build -c release --static-swift-stdlib -Xlinker --no-export-dynamic -Xlinker --strip-debug
+# docs/decisions/program-size.md explains these options.
+LINKER_OPTIONS := --no-export-dynamic --strip-debug --icf=all --defsym=icudt76_dat=__executable_start
+RELEASE_BUILD := swift build -c release --static-swift-stdlib -Xswiftc -use-ld=lld \
+    -Xswiftc -Xfrontend -Xswiftc -function-sections $(LINKER_OPTIONS:%=-Xlinker %)
 
-build: install-build install-helm ## release binaries in bin/: corbel, corbel-agent and helm
+build: install-build install-helm ## release binaries in bin/: corbel, corbel-agent and helm, and bin/symbols/
 	$(RELEASE_BUILD) --product corbel
 	$(RELEASE_BUILD) --product corbel-agent
-	install -D --target-directory bin .build/tools/helm .build/release/{corbel,corbel-agent}
+	install -D --target-directory bin .build/tools/helm
+	mkdir -p bin/symbols
+	for program in corbel corbel-agent; do \
+	    objcopy --only-keep-debug .build/release/$$program bin/symbols/$$program.debug; \
+	    rm -f bin/$$program; \
+	    objcopy --strip-all --add-gnu-debuglink bin/symbols/$$program.debug .build/release/$$program bin/$$program; \
+	done
 
 release: ## an archive, Debian packages and an OCI image of the hub, in dist/; with STARTER=1 also the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
@@ -253,7 +260,7 @@ release: ## an archive, Debian packages and an OCI image of the hub, in dist/; w
 	packaging/build-archive
 	$(MAKE) hub-packages
 	$(if $(STARTER),$(MAKE) starter-bundle)
-	cd dist; sha256sum corbel* | tee SHA256SUMS
+	cd dist; sha256sum corbel* symbols/* | tee SHA256SUMS
 
 # INIT has options of `corbel init`, such as mirrors.
 starter-bundle: install-release
@@ -278,7 +285,7 @@ bench-registry: install-benchmarks build ## pushes and pulls 1 GB at the hub and
 	python3 Tests/Bench/registry.py bin/corbel $(PROGRAMS)/docker-registry/usr/bin/docker-registry
 
 # Sizes do not depend on optimisation, so the debug build will do.
-bench-delta: install-benchmarks debug-programs ## the download of a Debian security update, beside casync
+bench-delta: install-benchmarks debug-programs ## the downloads of a Debian security update and of Kubernetes, beside other tools
 	$(AS_ROOT) python3 Tests/Bench/delta.py $(or $(CORBEL),.build/debug/corbel) $(or $(CORBEL_AGENT),.build/debug/corbel-agent)
 
 bench-rehearsal: build ## plans and rehearsals in a fleet of a thousand clusters

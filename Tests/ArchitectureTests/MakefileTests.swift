@@ -15,6 +15,8 @@ struct MakefileTests {
         cd "$copy"
         mkdir -p bin .build/tools .build/checkouts/swift-nio/Sources/CNIOLLHTTP
         printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/{corbel,corbel-agent,helm} > /dev/null
+        mkdir bin/symbols
+        touch bin/symbols/{corbel,corbel-agent}.debug
         chmod 755 bin/*
         mkdir -p .build/web-libraries/novnc/core
         touch .build/tools/helm-LICENSE .build/web-libraries/{LICENSE,novnc/core/rfb.js}
