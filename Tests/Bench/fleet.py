@@ -19,11 +19,10 @@ import threading
 import time
 
 from console import API
-from fleet_population import PROJECTS, Population
+from fleet_population import PROJECTS, Population, profile
 from fleet_processes import (
     HOSTS_PER_PROCESS, Administrator, Generators, Hub, Servers, anonymous_bytes, bucket_options, cpu_seconds, follow,
     note)
-from rehearsal import profile
 
 # The format of each column, and its aim for 15,000 hosts at one hub.
 COLUMNS = {
@@ -94,10 +93,27 @@ class Measurement:
     def report(self, text: str) -> None:
         print(f"{self.size:,} hosts: {text}", flush=True)
 
+    @contextlib.contextmanager
+    def counting(self, operation: str, count: int):
+        """Reports what each of `count` operations in the block has cost, until the hubs have settled."""
+        def totals() -> dict[str, float]:
+            counts = self.generators.counts()
+            return {"requests": counts["requests"], "bytes": counts["bytes"], **self.servers.etcd_requests()}
+
+        before, times = totals(), {hub.process.pid: cpu_seconds(hub.process) for hub in self.servers.hubs}
+        yield
+        self.servers.settle(self.size, lambda: self.generators.counts()["jobs"])
+        costs = {name: total - before[name] for name, total in totals().items()}
+        costs["ms of the hubs' CPU"] = 1000 * sum(
+            cpu_seconds(hub.process) - times.get(hub.process.pid, 0) for hub in self.servers.hubs)
+        self.report(f"{operation}: " + ", ".join(f"{cost / count:,.1f} {name}" for name, cost in costs.items()))
+
     def columns(self, empty: int) -> dict:
         """`empty` is the memory of hubs without a fleet."""
         unconnected = start(self.servers, self.size)
-        self.generators.play(self.servers, self.hosts)
+        with self.counting("a first connection", self.size):
+            seconds = self.generators.play(self.servers, self.hosts)
+        self.report(f"{self.size / seconds:,.0f} first connections a second")
         idle = self.idle()
         memory = self.servers.memory()
         self.report(f"{memory / 1e6:,.0f} MB; {unconnected / 1e6:,.0f} MB unconnected, {empty / 1e6:,.0f} MB empty")
@@ -143,15 +159,17 @@ class Measurement:
 
     def restart(self) -> dict:
         hub, counts, killed = self.servers.hubs[0], self.generators.counts(), time.monotonic()
-        hub.kill()
-        hub.start()
-        self.report(f"the hub listens {time.monotonic() - killed:.1f} s after it was killed")
-        return self.reconnect(hub, counts, time.monotonic())
+        with self.counting("a host's share of a restart", self.size):
+            hub.kill()
+            hub.start()
+            self.report(f"the hub listens {time.monotonic() - killed:.1f} s after it was killed")
+            return self.reconnect(hub, counts, time.monotonic())
 
     def failover(self) -> dict:
         leader, counts = self.servers.leader(), self.generators.counts()
         survivor = next(hub for hub in self.servers.hubs if hub is not leader)
-        with Watch(survivor.api, "edgehosts", is_not_reachable) as marked:
+        with Watch(survivor.api, "edgehosts", is_not_reachable) as marked, \
+                self.counting("a host's share of a failover", counts[f"sessions at {leader.address}"]):
             killed = time.monotonic()
             leader.kill()
             self.servers.hubs.remove(leader)

@@ -6,11 +6,27 @@ import shutil
 import subprocess
 
 import console
+import rehearsal
 from console import API
 from fleet_processes import Administrator, Generators, Servers, follow, note
-from rehearsal import profile
+from rehearsal import documents, manifest
 
 PROJECTS = [f"chain-{number}" for number in range(1, 11)]
+CHART = {
+    "Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}",
+    "values.yaml": "services: [scanner, printer, payments, stock]",
+    "templates/services.yaml": "{{ range .Values.services }}\n---\n" + documents([
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ . }}"}, "data": {"settings": "a" * 2000}},
+        manifest("Service", "{{ . }}", {"selector": {"app": "{{ . }}"}, "ports": [{"port": 80}]}, "v1"),
+    ]) + "\n{{ end }}",
+}
+
+
+def profile(max_pods: int) -> list[dict]:
+    """Returns the packs and the profile of `rehearsal.py`, with one more layer for CHART."""
+    *packs, shop = rehearsal.profile(max_pods)
+    shop["spec"]["layers"].append({"name": "till", "type": "addon", "pack": {"name": "till", "version": "1.0.0"}})
+    return [*packs, shop]
 
 
 class Site(console.Site):
@@ -21,7 +37,9 @@ class Site(console.Site):
         self.has_update = self.is_degraded = False
 
     def create(self) -> None:
-        self.hub.create(f"{self.objects}/edgeclusters", self.paused_cluster())
+        cluster = self.paused_cluster()
+        cluster["spec"]["variables"]["network"] = f"10.{self.number // 256}.{self.number % 256}.0/24"
+        self.hub.create(f"{self.objects}/edgeclusters", cluster)
         self.pivot()
 
     def identities(self, is_claimed: bool) -> list[dict]:
@@ -104,8 +122,15 @@ class Population:
         partial.rename(self.directory / str(size))
 
     def add_projects(self, api: Administrator) -> None:
+        chart = self.directory / "till"
+        for path, text in CHART.items():
+            (chart / path).parent.mkdir(parents=True, exist_ok=True)
+            (chart / path).write_text(text)
         for project in PROJECTS:
             create_project(api, project)
+            if self.options.sites:
+                subprocess.run([api.corbel, "pack", "push", chart, "--namespace", project,
+                                "--kubeconfig", api.directory / "admin.kubeconfig"], check=True, capture_output=True)
             for item in profile(max_pods=110) if self.options.sites else []:
                 api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
 

@@ -147,6 +147,13 @@ class Servers(contextlib.ExitStack):
             wait("a hub to lead", lambda: any(map(Hub.leads, self.hubs)), seconds=180)
         return max(self.hubs, key=Hub.leads)
 
+    def etcd_requests(self) -> dict[str, float]:
+        if not self.etcd:
+            return {}
+        metrics = subprocess.check_output(["curl", "--fail", "-s", f"http://{ETCD}/metrics"], text=True)
+        return {f"etcd {title}": float(re.search(rf"^etcd_mvcc_{name}_total (\S+)", metrics, re.MULTILINE)[1])
+                for title, name in [("reads", "range"), ("writes", "put")]}
+
     def memory(self) -> int:
         return sum(anonymous_bytes(hub.process) for hub in self.hubs)
 
@@ -180,13 +187,16 @@ class Generators(contextlib.ExitStack):
         self.processes.append(process)
         self.send(process, verb=verb, hubs=[hub.address for hub in hubs], hosts=hosts)
 
-    def play(self, servers: Servers, hosts: list[dict]) -> None:
-        """Returns once all hosts have a session and the hubs have settled."""
+    def play(self, servers: Servers, hosts: list[dict]) -> float:
+        """Returns once all hosts have a session and the hubs have settled, with the seconds until the former."""
+        began = time.monotonic()
         for first in range(0, len(hosts), HOSTS_PER_PROCESS):
             batch = hosts[first:first + HOSTS_PER_PROCESS]
             self.start("play", servers.hubs, batch)
             follow("sessions", first + len(batch), lambda: self.counts()["sessions"])
+        seconds = time.monotonic() - began
         servers.settle(len(hosts), lambda: self.counts()["jobs"])
+        return seconds
 
     def counts(self) -> collections.Counter:
         """Returns the totals of all processes, and collects their samples."""

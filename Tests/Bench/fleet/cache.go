@@ -2,6 +2,8 @@ package main
 
 import (
 	"net/http"
+	"sort"
+	"strings"
 	"sync"
 )
 
@@ -11,6 +13,7 @@ type key struct{ kind, name string }
 // An object has those fields of any kind that decide what a host reads next.
 type object struct {
 	Metadata struct{ ResourceVersion string }
+	Items    []object
 	Status   struct {
 		LatestRevision, CurrentRevision string
 		OpenUpdates, LayersWithSecrets  []string
@@ -26,6 +29,8 @@ type entry struct {
 type cache struct {
 	lock    sync.Mutex
 	entries map[key]*entry
+	// offered has what the request for the latest session has named.
+	offered []key
 }
 
 // read sends a request unless the entry is current. A missing object is empty.
@@ -85,4 +90,40 @@ func (c *cache) invalidateAll() {
 	for _, e := range c.entries {
 		e.isCurrent = false
 	}
+}
+
+// offer returns the query of a request for a session: see CachedVersion.swift.
+func (c *cache) offer() string {
+	c.lock.Lock()
+	defer c.lock.Unlock()
+	c.offered = nil
+	query := "?"
+	for k, e := range c.entries {
+		versions := []string{e.Metadata.ResourceVersion}
+		if k.name == "" {
+			versions = nil
+			for _, item := range e.Items {
+				versions = append(versions, item.Metadata.ResourceVersion)
+			}
+			sort.Strings(versions)
+		}
+		c.offered = append(c.offered, k)
+		query += "cached=" + k.kind + "/" + k.name + "/" + strings.Join(versions, ".") + "&"
+	}
+	return query[:len(query)-1]
+}
+
+// resume keeps the offered entries that the hub has not called outdated, and returns whether those are all.
+func (c *cache) resume(outdated []int) bool {
+	c.invalidateAll()
+	if outdated == nil {
+		return false
+	}
+	for _, k := range c.offered {
+		c.update(k, func(e *entry) { e.isCurrent = true })
+	}
+	for _, position := range outdated {
+		c.update(c.offered[position], func(e *entry) { e.isCurrent = false })
+	}
+	return len(outdated) == 0
 }

@@ -73,6 +73,9 @@ func (c client) request(method, path string, body document) *http.Request {
 
 // open returns the body of a successful response.
 func (c client) open(request *http.Request) (io.ReadCloser, error) {
+	if !strings.HasSuffix(request.URL.Path, "/heartbeat") {
+		statistics.add("requests", 1)
+	}
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 type message struct {
 	Type, Kind, Name, ResourceVersion, ID        string
 	HeartbeatMilliseconds, ReconnectMilliseconds time.Duration
+	Outdated                                     []int
 	Requests                                     struct{ Logs struct{ ID string } }
 }
 
@@ -56,7 +57,7 @@ func (h *host) run(hubs []string, certificate tls.Certificate) {
 func (h *host) follow(c *connection) error {
 	timeout := time.AfterFunc(requestTimeout, func() { c.socket.Close() })
 	defer timeout.Stop()
-	body, err := c.open(c.request("GET", registrationPath+"session", nil))
+	body, err := c.open(c.request("GET", registrationPath+"session"+h.cache.offer(), nil))
 	if err != nil {
 		return err
 	}
@@ -76,7 +77,9 @@ func (h *host) receive(c *connection, m message) {
 	switch m.Type {
 	case "hello":
 		h.beginSession(c, m)
-		fallthrough
+		if !h.cache.resume(m.Outdated) {
+			h.schedule(&h.objects, randomPart(rereadPeriod))
+		}
 	case "resync":
 		h.cache.invalidateAll()
 		h.schedule(&h.objects, randomPart(rereadPeriod))
@@ -138,4 +141,7 @@ func (h *host) sendHeartbeats(c *connection, interval time.Duration) {
 		return
 	}
 	h.backoff.failures.Store(0)
+	if h.IsLeader && h.Cluster != "" && randomPart(statusPeriod) < interval {
+		statistics.failed(h.reportStatus(c.client))
+	}
 }

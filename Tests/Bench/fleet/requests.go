@@ -1,8 +1,10 @@
 package main
 
 import (
+	"math/rand"
 	"net/http"
 	"strings"
+	"time"
 )
 
 func (h *host) reportInventory(hub client) error {
@@ -17,6 +19,16 @@ func (h *host) reportInventory(hub client) error {
 		close(h.started)
 	}
 	return err
+}
+
+// statusPeriod is the mean time between two changes of a site's status.
+const statusPeriod = time.Hour
+
+// reportStatus reports that another host leads the site's datastore.
+func (h *host) reportStatus(hub client) error {
+	leader := h.Cluster + "-" + string(rune('a'+rand.Intn(3)))
+	path := h.path("edgeclusters", h.Cluster, "status") + "?fieldManager=corbel-agent"
+	return hub.call("PATCH", path, document{"status": document{"datastoreLeader": leader}}, nil)
 }
 
 // readInstructions follows a change of the EdgeHost.
