@@ -66,6 +66,16 @@ def set_uplink(address: str, is_up: bool):
     run("ip", "route", "delete" if is_up else "add", "blackhole", f"{address}/32")
 
 
+def degrade_uplink(address: str, megabits: int, loss: float):
+    """Limits the rate from the hub to one host, and drops a part of the packets in both directions."""
+    run("tc", "qdisc", "add", "dev", BRIDGE, "root", "handle", "1:", "htb")
+    run("tc", "class", "add", "dev", BRIDGE, "parent", "1:", "classid", "1:1", "htb", "rate", f"{megabits}mbit")
+    run("tc", "filter", "add", "dev", BRIDGE, "parent", "1:", "u32", "match", "ip", "dst", address, "flowid", "1:1")
+    for chain, end in [("INPUT", "--source"), ("OUTPUT", "--destination")]:
+        run("iptables", "--append", chain, end, address, "--match", "statistic", "--mode", "random",
+            "--probability", loss, "--jump", "DROP")
+
+
 def unplug(name: str):
     """Deletes the namespace, so that no address or rule survives the boot."""
     run("ip", "link", "delete", name)
