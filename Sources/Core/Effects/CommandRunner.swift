@@ -38,9 +38,17 @@ public struct Command: Sendable, Hashable {
 
 /// The result of a command that has ended.
 public struct CommandResult: Sendable, Hashable {
-    public enum Termination: Sendable, Hashable {
+    public enum Termination: Sendable, Hashable, CustomStringConvertible {
         case exited(Int32)
         case signalled(Int32)
+
+        /// The words after "ended with", such as `exit status 1`.
+        public var description: String {
+            switch self {
+            case .exited(let status): "exit status \(status)"
+            case .signalled(let number): "signal \(number)"
+            }
+        }
     }
 
     public var termination: Termination
@@ -70,7 +78,10 @@ extension CommandResult {
         let lines = String(repairing: errorOutput.suffix(16 << 10)).split(whereSeparator: \.isNewline)
             .map(Self.plain).filter { !$0.isEmpty && !$0.hasPrefix("To see the stack trace of this error") }
         let checks = lines.filter { $0.hasPrefix("[ERROR ") }
-        return String(checks.isEmpty ? (lines.last ?? "").suffix(400) : checks.joined(separator: "; ").prefix(1000))
+        guard checks.isEmpty else { return String(checks.joined(separator: "; ").prefix(1000)) }
+        guard let last = lines.last, last.count > 400 else { return lines.last ?? "" }
+        let end = last.suffix(399)
+        return "…" + end[(end.prefix(40).firstIndex(of: " ") ?? end.startIndex)...]
     }
 
     /// Returns the line without control characters, and with whitespace collapsed.

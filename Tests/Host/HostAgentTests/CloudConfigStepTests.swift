@@ -59,7 +59,7 @@ struct CloudConfigStepTests {
         ]
         try await ScratchSystem.with { system in
             let failure = await #expect(throws: HostFailure.self) { try await run(steps, on: system) }
-            let expected = #"stage boot, step "check": stages.boot[5].commands[0] ended with exited(1): broken"#
+            let expected = #"stage boot, step "check": stages.boot[5].commands[0] ended with exit status 1: broken"#
             #expect(failure?.message == expected)
             let log = try await system.shell("cat /run/log")
             #expect(log == "1\n2\n3\n")

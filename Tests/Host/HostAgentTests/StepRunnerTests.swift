@@ -52,7 +52,7 @@ struct StepRunnerTests {
                     + "exceeded"
             ),
             ("warning: this\n\u{1B}[31mno such\u{7} thing \r\n\n", "[31mno such thing"),
-            (String(repeating: "a", count: 999) + "b", String(repeating: "a", count: 399) + "b"), ("", ""),
+            (String(repeating: "a", count: 999) + "b", "…" + String(repeating: "a", count: 398) + "b"), ("", ""),
         ])
     func reportsReason(_ output: String, _ reason: String) async throws {
         let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: output))

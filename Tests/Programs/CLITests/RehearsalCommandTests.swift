@@ -92,7 +92,7 @@ struct RehearsalCommandTests {
         ),
         (.exited(0), "{}", "", .refused(ForecastFailure(.forecastFailed, "the rehearsal returned no result"))),
         (.exited(1), "", "error: no memory\n", .refused(ForecastFailure(.forecastFailed, "error: no memory"))),
-        (.signalled(4), "", "", .refused(ForecastFailure(.forecastFailed, "the rehearsal ended with signalled(4)"))),
+        (.signalled(4), "", "", .refused(ForecastFailure(.forecastFailed, "the rehearsal ended with signal 4"))),
     ]
 
     @Test("The program gives an outcome however it ends", arguments: results.indices)
