@@ -55,6 +55,9 @@ public final class AccessTokenVerifier: Sendable {
 
     public init(_ verifier: SignatureVerifier) { self.verifier = verifier }
 
+    /// Returns whether a token has been accepted before, which shows without parsing it that it is one of this hub.
+    public func knows(_ text: String) -> Bool { accepted.withLock { $0[text] != nil } }
+
     /// Returns the claims of a token.
     ///
     /// - Throws: `unauthorized` for anything but a token of this hub that is valid now.

@@ -19,7 +19,7 @@ extension JSONView {
     }
 
     /// Whether a field is present and has a valid value.
-    @inlinable public func has<Value>(_ field: KeyPath<Fields, Field<Value>>) -> Bool {
+    @inlinable @inline(__always) public func has<Value>(_ field: KeyPath<Fields, Field<Value>>) -> Bool {
         json[path: Self.fields[keyPath: field].path].flatMap(Value.decodeField) != nil
     }
 

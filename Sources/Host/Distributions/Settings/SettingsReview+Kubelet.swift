@@ -51,8 +51,10 @@ extension SettingsReview {
                 "\(path).serverTLSBootstrap is set: `kubectl logs` and `exec` fail until the kubelets' certificate "
                     + "requests are approved, so add a layer that does that, such as kubelet-csr-approver")
         }
-        let overriding = /image-gc|reserved-cgroup|enforce-node-allocatable|serialize-image-pulls|^config/
-        if !flags.contains(where: { $0.contains(overriding) }) { checkCombinations(in: config, at: path) }
+        let overriding = ["image-gc", "reserved-cgroup", "enforce-node-allocatable", "serialize-image-pulls"]
+        if !flags.contains(where: { flag in flag.hasPrefix("config") || overriding.contains { flag.contains($0) } }) {
+            checkCombinations(in: config, at: path)
+        }
     }
 
     mutating func check(_ document: JSONValue, _ field: [String], isOneOf allowed: [String], at path: String) {
@@ -61,7 +63,6 @@ extension SettingsReview {
     }
 
     private mutating func checkResources(of config: JSONValue, at path: String) {
-        let quantity = /(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+|[numkMGTPE]|[KMGTPE]i)?/
         let maps = ["evictionHard", "evictionSoft", "kubeReserved", "systemReserved"]
         for field in maps {
             let isEviction = field.hasPrefix("eviction")
@@ -73,7 +74,7 @@ extension SettingsReview {
                 }
                 guard let text = value.stringValue else { continue }
                 let percent = isEviction && text.hasSuffix("%") ? Double(text.dropLast()) : nil
-                if percent.map({ !(0...100).contains($0) }) ?? (text.wholeMatch(of: quantity) == nil) {
+                if percent.map({ !(0...100).contains($0) }) ?? !Self.isQuantity(text) {
                     let expected = "a quantity such as 500Mi" + (isEviction ? ", or from 0% to 100%" : "")
                     reject(value, at: "\(path).\(field).\(name)", expected)
                 }
@@ -82,6 +83,10 @@ extension SettingsReview {
                 }
             }
         }
+    }
+
+    private static func isQuantity(_ text: String) -> Bool {
+        text.wholeMatch(of: /(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+|[numkMGTPE]|[KMGTPE]i)?/) != nil
     }
 
     private mutating func checkCombinations(in config: JSONValue, at path: String) {

@@ -21,7 +21,7 @@ struct HubAuthenticator: Authenticator {
     }
 
     func user(ofToken text: String) async throws -> UserInfo {
-        if let user = try await identities.user(ofToken: text) { return user }
+        if !tokens.knows(text), let user = try await identities.user(ofToken: text) { return user }
         let claims = try tokens.claims(of: text, at: time.now)
         return UserInfo(bearer: claims.subject, groups: claims.groups, tokenID: claims.id)
     }

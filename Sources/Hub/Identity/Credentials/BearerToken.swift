@@ -20,8 +20,9 @@ struct BearerToken: Sendable {
 
     /// Parses a token; `nil` if the text has another format.
     init?(_ text: String) {
+        guard text.hasPrefix("corbel_") else { return nil }
         let parts = text.split(separator: "_", maxSplits: 4).map(String.init)
-        guard parts.count == 5, parts[0] == "corbel", let kind = Self.words.first(where: { $0.value == parts[1] })?.key
+        guard parts.count == 5, let kind = Self.words.first(where: { $0.value == parts[1] })?.key
         else { return nil }
         id = CredentialID(kind, name: parts[3])
         tenant = TenantName(parts[2])
