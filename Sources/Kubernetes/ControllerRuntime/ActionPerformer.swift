@@ -30,7 +30,7 @@ struct ActionPerformer: Sendable {
 
     private let backoff = Backoff()
     private let refusedManifests = RefusedManifests()
-    private let sharedLayers = SharedLayers()
+    private let storage = SharedStorage()
     private let reflectors: Reflectors
 
     init(
@@ -131,9 +131,9 @@ struct ActionPerformer: Sendable {
 
     /// Returns an object as the cache keeps it.
     private func compacted(_ object: Unstructured) -> Unstructured {
-        var object = sharedLayers.sharing(object)
+        var object = object
         if !keepsManagedFields { object.json["metadata", "managedFields"] = nil }
-        return object
+        return storage.sharing(object)
     }
 
     /// Waits longer after each consecutive watch that expired soon after its list, and not at all after the first:
@@ -153,7 +153,7 @@ struct ActionPerformer: Sendable {
         }
     }
 
-    /// Lists a kind page by page, so that no more than a page is in memory before its objects share their layers.
+    /// Lists a kind page by page, so that no more than a page is in memory before its objects share their storage.
     private func list(_ kind: GroupKind) async throws -> ResourceList {
         var list = ResourceList(items: [], resourceVersion: "")
         var options = ListOptions()

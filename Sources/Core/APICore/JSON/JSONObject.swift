@@ -226,6 +226,27 @@ public struct JSONObject: Sendable, Hashable {
         return result
     }
 
+    /// Returns an equal object that uses the keys and the equal values of `other`, and whether the two are equal.
+    func sharingStorage(with other: JSONObject) -> (object: JSONObject, isEqual: Bool) {
+        var result = JSONObject()
+        result.fields.reserveCapacity(fields.count)
+        var isEqual = fields.count == other.fields.count
+        for (position, field) in fields.enumerated() {
+            let isAligned = position < other.count && field.key.hasSameBytes(as: other.fields[position].key)
+            guard let index = isAligned ? position : other.index(of: field.key) else {
+                result.fields.append(field)
+                isEqual = false
+                continue
+            }
+            var shared = other.fields[index]
+            let value = field.value.sharing(shared.value)
+            shared.value = value.value
+            result.fields.append(shared)
+            isEqual = isEqual && value.isEqual
+        }
+        return (isEqual ? other : result, isEqual)
+    }
+
     /// The number of fields below which a linear search is faster than a binary one: testing two keys for equality is
     /// faster than ordering them.
     private static let searchThreshold = 32

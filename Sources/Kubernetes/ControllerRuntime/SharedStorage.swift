@@ -1,11 +1,12 @@
 public import CorbelAPI
 import Synchronization
 
-/// Interns the contents of `spec.layers`, so that cached ClusterRevisions share the storage of equal parts.
+/// Lets cached objects share the storage of their equal parts.
 ///
-/// The cache has every revision of every cluster, each with all of its manifests. Most of these are the same in the
-/// revisions before it, and in those of other clusters with the same profiles.
-public final class SharedLayers: Sendable {
+/// An object shares with the previous one of its kind, and so with all that are alike. The contents of `spec.layers`
+/// are also interned: the cache has every revision of every cluster, each with all of its manifests, and most of these
+/// are the same in the revisions before it, and in those of other clusters with the same profiles.
+public final class SharedStorage: Sendable {
     /// The number of parts at which the table is cleared, so that parts of deleted revisions are released.
     private static let limit = 10_000
 
@@ -18,11 +19,21 @@ public final class SharedLayers: Sendable {
     }
 
     private let parts = Mutex(Table())
+    /// The previous object of each kind.
+    private let previous = Mutex<[String: JSONValue]>([:])
 
     public init() {}
 
-    /// Returns an equal object whose `spec.layers` shares storage with earlier objects.
+    /// Returns an equal object that shares storage with earlier objects.
     public func sharing(_ object: Unstructured) -> Unstructured {
+        let kind = object.json["kind"]?.stringValue ?? ""
+        let json = previous.withLock { $0[kind] }.map(object.json.sharingStorage) ?? object.json
+        let shared = internedLayers(of: Unstructured(json: json))
+        previous.withLock { $0[kind] = shared.json }
+        return shared
+    }
+
+    private func internedLayers(of object: Unstructured) -> Unstructured {
         guard let layers = object.spec["layers"]?.arrayValue else { return object }
         var shared = object
         // Assigning an equal value is skipped, so the field is removed first.
