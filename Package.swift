@@ -642,7 +642,7 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
-                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers",
+                "Helm", "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers",
                 "EdgeClusterController", "Providers", "Provisioning", "Revisions", "Accounts", "Administration",
                 "Audit", "Forecasts", "HostRegistration", "Hub", "HubRegistry", "HubStorage", "corbel",
                 "ClientConformance", "TestImages", "TestKubernetes", "TestSupport", logging,

@@ -159,7 +159,7 @@ class Servers(contextlib.ExitStack):
 
     def settle(self, hosts: int, jobs=lambda: 0) -> None:
         """Waits until the hosts have no jobs left, and the hubs use little more CPU time than heartbeats may."""
-        for attempt in range(1, 61):
+        for attempt in range(1, 181):
             before = sum(cpu_seconds(hub.process) for hub in self.hubs)
             time.sleep(2)
             cores = (sum(cpu_seconds(hub.process) for hub in self.hubs) - before) / 2
@@ -167,7 +167,7 @@ class Servers(contextlib.ExitStack):
                 return
             if attempt % 3 == 0:
                 note(f"settling: the hubs use {cores:.2f} cores, the hosts have {jobs():,} jobs")
-        print("the hubs have not settled within two minutes; continuing", flush=True)
+        print("the hubs have not settled within six minutes; continuing", flush=True)
 
 
 class Generators(contextlib.ExitStack):

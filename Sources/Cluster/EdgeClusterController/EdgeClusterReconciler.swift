@@ -221,6 +221,7 @@ public struct EdgeClusterReconciler: Reconciler {
         let settings = settings(of: cluster, in: snapshot)
         switch history.completing(resolver.resolve(input), of: cluster, with: settings) {
         case .pending:
+            if cluster.observedGeneration < cluster.generation { resolver.expedite(cluster.key) }
             // A revision is announced together with its update, which takes a resolution.
             let announced = history.latest.flatMap { $0.name == cluster.latestRevision ? $0 : nil }
             status.recordPending(resolver.progress(of: cluster.key), hasRevision: announced != nil)

@@ -13,6 +13,9 @@ public protocol RevisionResolver: Sendable {
     /// change.
     func progress(of cluster: ObjectKey) -> String?
 
+    /// Resolves a cluster soon, even if that was deferred because nothing seemed to have changed.
+    func expedite(_ cluster: ObjectKey)
+
     /// Returns the hub's key for the ``Fingerprints`` of a project.
     func fingerprintKey(of project: String) -> [UInt8]
 
@@ -26,6 +29,7 @@ extension RevisionResolver {
     public func progress(of cluster: ObjectKey) -> String? { nil }
     public func fingerprintKey(of project: String) -> [UInt8] { [] }
 
+    public func expedite(_ cluster: ObjectKey) {}
     public func forget(_ cluster: ObjectKey) {}
 }
 

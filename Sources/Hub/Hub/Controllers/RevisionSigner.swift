@@ -25,6 +25,8 @@ struct RevisionSigner: Sendable {
     /// Runs until it is cancelled. One complete pass is enough, because the key changes only with a restart.
     func run() async throws {
         var isDone = false
+        // A start usually keeps the key. Reading all revisions then waits until the hosts have reconnected.
+        if (try? await isFirstPageSigned()) == true { try await time.sleep(for: Self.interval) }
         try await runPeriodically(
             to: "sign all revisions again", every: Self.interval, time: time, logger: logger
         ) {
@@ -44,6 +46,13 @@ struct RevisionSigner: Sendable {
             }
             options.continueToken = page.continueToken
         } while !options.continueToken.isEmpty
+    }
+
+    private func isFirstPageSigned() async throws -> Bool {
+        var options = ListOptions()
+        options.limit = pageSize
+        return try await client.list(ClusterRevision.groupKind, options).items
+            .allSatisfy { isSigned(ClusterRevision($0)) }
     }
 
     private func isSigned(_ revision: ClusterRevision) -> Bool {

@@ -10,9 +10,12 @@ final class BackgroundResolver: RevisionResolver {
     /// How often failed work is repeated, and outcomes that depend on a registry are checked.
     private static let retryInterval = Duration.seconds(15)
     /// After a start, all hosts reconnect, and resolving a running cluster nearly always confirms its revision. Beyond
-    /// this number of clusters, that waits for the end of ``startPeriod``, or for a change of the cluster's input.
-    private static let startLimit = 200
-    private static let startPeriod = Duration.seconds(30)
+    /// this number of clusters, that is deferred, unless the cluster's input changes.
+    static let startLimit = 200
+    /// How long deferred work waits after a start.
+    static let startPeriod = Duration.seconds(30)
+    /// The pace of deferred work, which leaves most of a core to hosts and users.
+    static let deferredInterval = Duration.milliseconds(25)
 
     /// The tags of an outcome. Most clusters of a project have the same.
     private struct Tags: Hashable {
@@ -44,24 +47,21 @@ final class BackgroundResolver: RevisionResolver {
         /// The jobs that are queued or running.
         var active: Set<Job.Kind> = []
         var hasResolved = false
-        /// Whether the first resolution waits for the end of the start period.
+        /// Whether the first resolution waits for its turn in ``releaseDeferredJobs()``.
         var isDeferred = false
     }
 
     private let resolver: HubResolver
     private let time: any TimeSource
-    private let startedAt: Duration
     private let clusters = Mutex<[ObjectKey: Work]>([:])
     private let jobs = AsyncStream.makeStream(of: Job.self)
+    private let deferred = AsyncStream.makeStream(of: ObjectKey.self)
     private let finished = AsyncStream.makeStream(of: ObjectKey.self)
 
     init(_ resolver: HubResolver, time: any TimeSource) {
         self.resolver = resolver
         self.time = time
-        startedAt = time.uptime
     }
-
-    private var isStarting: Bool { time.uptime - startedAt < Self.startPeriod }
 
     /// The clusters to reconcile again.
     var wakes: AsyncStream<ObjectKey> { finished.stream }
@@ -72,7 +72,7 @@ final class BackgroundResolver: RevisionResolver {
 
     func resolve(_ input: ResolutionInput) -> Resolution {
         let job = Job(cluster: input.cluster.key, kind: .resolve(hasRunningRevision: input.running != nil))
-        let mayWait = input.running != nil && isStarting && clusters.withLock { $0.count >= Self.startLimit }
+        let mayWait = input.running != nil && clusters.withLock { $0.count >= Self.startLimit }
         return withWork(of: job.cluster) { work in
             guard work.inputs[job.kind] != input else { return work.outcomes[job.kind]?.resolution ?? .pending([]) }
             work.isDeferred = mayWait && work.inputs.isEmpty
@@ -82,7 +82,7 @@ final class BackgroundResolver: RevisionResolver {
             work.inputs[job.kind] = input
             work.outcomes[job.kind] = nil
             work.errors = [:]
-            if !work.isDeferred { enqueue(job, &work) }
+            if work.isDeferred { deferred.continuation.yield(job.cluster) } else { enqueue(job, &work) }
             return .pending([])
         }
     }
@@ -105,6 +105,14 @@ final class BackgroundResolver: RevisionResolver {
         }
     }
 
+    func expedite(_ cluster: ObjectKey) {
+        update(cluster) { work in
+            if work.isDeferred { enqueue(Job(cluster: cluster, kind: .resolve(hasRunningRevision: true)), &work) }
+            work.isDeferred = false
+            return false
+        }
+    }
+
     func forget(_ cluster: ObjectKey) { clusters.withLock { $0[cluster] = nil } }
 
     private func withWork<Value: Sendable>(of cluster: ObjectKey, _ body: (inout Work) -> Value) -> Value {
@@ -119,7 +127,7 @@ final class BackgroundResolver: RevisionResolver {
 
     /// Works until it is cancelled.
     func run() async throws {
-        try await runTogether([{ await self.performJobs() }, { try await self.retry() }])
+        try await runTogether([performJobs, releaseDeferredJobs, retry])
     }
 
     private func performJobs() async {
@@ -137,13 +145,21 @@ final class BackgroundResolver: RevisionResolver {
         }
     }
 
+    private func releaseDeferredJobs() async throws {
+        try await time.sleep(for: Self.startPeriod)
+        for await cluster in deferred.stream {
+            expedite(cluster)
+            try await time.sleep(for: Self.deferredInterval)
+        }
+    }
+
     private func retry() async throws {
         while true {
             try await time.sleep(for: Self.retryInterval)
             let moved = await movedTags()
             for cluster in clusters.withLock({ Array($0.keys) }) {
                 update(cluster) { work in
-                    if work.isDeferred, isStarting { return false }
+                    if work.isDeferred { return false }
                     for kind in Self.jobsToRepeat(of: work, in: cluster.namespace, moved) {
                         enqueue(Job(cluster: cluster, kind: kind), &work)
                     }

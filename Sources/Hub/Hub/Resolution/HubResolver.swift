@@ -39,9 +39,10 @@ struct HubResolver: PlanningService {
     private let secret: [UInt8]
     private let workers: Workers
     private let time: any TimeSource
-    private let sharedLayers = SharedLayers()
+    private let storage = SharedStorage()
     /// The valid outcomes of plans, by the digest of their input. ``BackgroundResolver`` keeps those of clusters.
     private let outcomes = SharedCache<String, Outcome>(limit: 64 << 20)
+    private let commonRequests = CommonRequests()
     private let imports = SharedCache<JSONValue, Pack>(limit: 16 << 20)
 
     /// - Parameter secret: What the keys of fingerprints are derived from. If it changes, every cluster with secret
@@ -205,11 +206,14 @@ struct HubResolver: PlanningService {
         let project = input.cluster.namespace
         var input = input
         input.fingerprintKey = fingerprintKey(of: project)
-        var results: [ResolutionRequest: EncodedResult] = [:]
+        // A result that this cluster may not even need must not fail it.
+        let expected = try? await fulfiller.results(of: commonRequests.expected(for: input), in: project)
+        var results = expected?.filter { !$0.value.isFailure } ?? [:]
         while true {
             let (resolution, blobs) = try await workers.resolve(input, with: results)
             guard case .pending(let requests) = resolution else {
                 for blob in blobs { try await registry.writeBlob(blob, as: .layerContent, in: .content(of: project)) }
+                if case .resolved = resolution { commonRequests.record(Set(results.keys), of: input) }
                 return outcome(resolution, of: input, results)
             }
             let new = Set(requests).filter { results[$0] == nil }
@@ -230,7 +234,7 @@ struct HubResolver: PlanningService {
             let isVolatile = results.values.contains(where: \.isFailure) || !input.missingPacks.isEmpty
             return Outcome(resolution: resolution, tags: tags, isVolatile: isVolatile)
         }
-        resolved.spec = sharedLayers.sharing(Unstructured(ClusterRevision(json: ["spec": resolved.spec]))).spec
+        resolved.spec = storage.sharing(Unstructured(ClusterRevision(json: ["spec": resolved.spec]))).spec
         return Outcome(resolution: .resolved(resolved), tags: tags)
     }
 
