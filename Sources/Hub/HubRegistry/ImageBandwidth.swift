@@ -11,6 +11,8 @@ public struct ImageBandwidth: Sendable {
     private static let maximumWait = Duration.seconds(30)
     /// The number of bytes to send at a time under a limit: few, so that concurrent downloads share it evenly.
     private static let chunkSize = 32 << 10
+    /// How soon a running download notices a new limit.
+    private static let refreshInterval = Duration.seconds(5)
 
     /// The limits in bytes per second.
     private let total: Double?
@@ -35,11 +37,18 @@ public struct ImageBandwidth: Sendable {
     /// Returns content that is sent within the limits of a host. A new limit also applies to a running download.
     func limiting(_ content: APIResponse.Content, for host: HostIdentity) -> APIResponse.Content {
         let unsent = Mutex<ArraySlice<UInt8>>([])
+        let known = Mutex<(rates: [String: Double], uptime: Duration)?>(nil)
         var limited = content
         limited.read = { offset in
             var bytes = unsent.withLock { $0 }
             if bytes.isEmpty { bytes = try await content.read(offset)[...] }
-            let rates = try await rates(for: host)
+            var (rates, checked) = known.withLock { $0 } ?? ([:], time.uptime - Self.refreshInterval)
+            if time.uptime - checked >= Self.refreshInterval {
+                // A download goes on while the store is unavailable.
+                rates = (try? await self.rates(for: host)) ?? rates
+                checked = time.uptime
+                known.withLock { [rates, checked] in $0 = (rates, checked) }
+            }
             let chunk = Array(rates.isEmpty ? bytes : bytes.prefix(Self.chunkSize))
             unsent.withLock { [bytes] in $0 = bytes.dropFirst(chunk.count) }
             let waits = rates.compactMap { links.reserve(Double(chunk.count) / $1, of: $0, limit: Self.maximumWait) }

@@ -15,6 +15,7 @@ public final class PatchService: Sendable {
         var old: Digest
         var new: Digest
 
+        var tenant: String { TenantName(ofProject: project).rawValue }
         var repository: Repository { .patches(to: new, of: project) }
     }
 
@@ -35,9 +36,10 @@ public final class PatchService: Sendable {
         return WorkerMessage(blobs: [try PatchSegment.encode(targets, given: references)])
     }
 
-    /// The most patches that wait or are being computed, and the most of one project. Further hosts fetch chunks.
-    private static let queueLimit = (all: 16, project: 4)
-    /// The table of an older image takes about 3 % of its size in memory.
+    /// The most patches that wait or are being computed, and the most of one tenant. Further hosts fetch chunks.
+    private static let queueLimit = (all: 16, tenant: 4)
+    /// The most patches that lead to one image. Hosts name the older image, so a stolen one could fill the registry.
+    private static let sourceLimit = 8
     private static let imageLimit: Int64 = 4 << 30
     private static let retryInterval = Duration.seconds(3600)
 
@@ -62,37 +64,48 @@ public final class PatchService: Sendable {
         guard let new = repository.patchedImage, let old = Digest("sha256:" + tag), old != new else { return }
         let pair = Pair(project: repository.project, old: old, new: new)
         if !state.withLock({ $0.active.contains(pair) }) {
-            guard try await registry.manifest(.tag(tag), in: repository) == nil, try await images(of: pair) != nil,
-                enqueue(pair)
+            let tags = try await registry.tags(in: repository)
+            guard !tags.contains(tag), tags.count < Self.sourceLimit, try await images(of: pair) != nil, enqueue(pair)
             else { return }
         }
         throw StatusError(.tooManyRequests, "the hub is computing this patch")
     }
 
-    /// Computes one patch after the other, until it is cancelled. Call it once.
+    /// Computes the patches until it is cancelled: two at a time, of different tenants. Call it once.
     public func run() async {
-        for await pair in queue.stream {
-            var metadata: Logger.Metadata = ["project": "\(pair.project)", "from": "\(pair.old)", "to": "\(pair.new)"]
-            do {
-                let start = time.uptime
-                metadata["bytes"] = "\(try await compute(pair))"
-                metadata["seconds"] = "\((time.uptime - start).components.seconds)"
-                logger.notice("computed a patch", metadata: metadata)
-            } catch {
-                if Task.isCancelled { return }
-                metadata["error"] = "\(error)"
-                logger.warning("cannot compute a patch; hosts fetch whole chunks instead", metadata: metadata)
-                state.withLock { $0.failures[pair] = time.uptime }
+        let permits = FairSemaphore(width: 2, clientWidth: 1, capacity: .max)
+        await withDiscardingTaskGroup { group in
+            for await pair in queue.stream {
+                group.addTask {
+                    guard await permits.enter(pair.tenant) else { return }
+                    defer { permits.leave(pair.tenant) }
+                    await self.perform(pair)
+                }
             }
-            state.withLock { _ = $0.active.remove(pair) }
         }
+    }
+
+    private func perform(_ pair: Pair) async {
+        var metadata: Logger.Metadata = ["project": "\(pair.project)", "from": "\(pair.old)", "to": "\(pair.new)"]
+        do {
+            let start = time.uptime
+            metadata["bytes"] = "\(try await compute(pair))"
+            metadata["seconds"] = "\((time.uptime - start).components.seconds)"
+            logger.notice("computed a patch", metadata: metadata)
+        } catch {
+            if Task.isCancelled { return }
+            metadata["error"] = "\(error)"
+            logger.warning("cannot compute a patch; hosts fetch whole chunks instead", metadata: metadata)
+            state.withLock { $0.failures[pair] = time.uptime }
+        }
+        state.withLock { _ = $0.active.remove(pair) }
     }
 
     private func enqueue(_ pair: Pair) -> Bool {
         state.withLock { state in
             state.failures = state.failures.filter { time.uptime - $0.value < Self.retryInterval }
             guard state.failures[pair] == nil, state.active.count < Self.queueLimit.all,
-                state.active.count(where: { $0.project == pair.project }) < Self.queueLimit.project
+                state.active.count(where: { $0.tenant == pair.tenant }) < Self.queueLimit.tenant
             else { return false }
             if state.active.insert(pair).inserted { queue.continuation.yield(pair) }
             return true

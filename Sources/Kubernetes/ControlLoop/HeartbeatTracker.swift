@@ -31,6 +31,7 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     private var records: [Host: Record] = [:]
     /// When a hub was lost, or the last of the awaited hosts has returned since.
     private var lastReturn: Duration?
+    private var lastLoss = Duration.zero
 
     public init(timeout: Duration) { self.timeout = timeout }
 
@@ -44,14 +45,15 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     private var gracePeriod: Duration { min(.seconds(75), timeout / 2) }
 
     /// Records that a hub was lost or has restarted. Until a grace period passes in which none of the known hosts
-    /// returns, the hubs may be the reason why the others have not, and their state stays as it is.
+    /// returns, the hubs may be the reason why the others have not, and their state stays as it is. That ends
+    /// after three timeouts, or hosts that return one by one could hide the failure of others for hours.
     public mutating func awaitReturn(at moment: Duration) {
         for (host, record) in records where record.state != .unreachable { records[host]?.isAwaited = true }
-        lastReturn = moment
+        (lastLoss, lastReturn) = (moment, moment)
     }
 
     private func isExcused(_ record: Record, at moment: Duration) -> Bool {
-        record.isAwaited && lastReturn.map { moment - $0 < gracePeriod } == true
+        record.isAwaited && moment - lastLoss < timeout * 3 && lastReturn.map { moment - $0 < gracePeriod } == true
     }
 
     /// Returns the state to write to a host whose condition `Reachable` has this status; `nil` if that can stay.

@@ -50,11 +50,13 @@ struct HostSessionsTests {
         _ = try await hub.approvedHost("other")
         let foreign = try await hub.host("other").resourceVersion
         let cached = [
-            "EdgeHost/h/\(own)", "EdgeHost/h/1", "EdgeHost/other/\(foreign)", "EdgeCluster/shop/", "HostMachine//",
+            "EdgeHost/h/\(own)", "EdgeHost/h/\(own)", "EdgeHost/other/\(foreign)", "EdgeCluster/shop/", "HostMachine//",
             "HostMachine//7", "Secret//", "Pod/a/1", "",
         ]
         let hello = try await hub.openSession(as: user, cached: cached).messages(1).first
         #expect(hello?.json["outdated"] == [1, 2, 5, 6, 7, 8])
+        let changed = try await hub.openSession(as: user, cached: ["EdgeHost/h/1", "HostMachine//7"]).messages(1).first
+        #expect(changed?.json["outdated"] == [0, 1])
     }
 
     @Test("Revoking or deleting an EdgeHost ends its session, and the host gets no other", arguments: [true, false])

@@ -46,7 +46,7 @@ struct ObjectCacheTests {
         let map = ConfigMap(namespace: "default", name: "a")
         func look() async throws -> [Int] {
             let found = try await cache.find(map.key) == nil ? 0 : 1
-            let listed = try await cache.list(ConfigMap.definition, namespace: "default").count
+            let listed = try await cache.list(ConfigMap.definition, namespace: "default")?.count ?? -1
             return [found, listed, store.reads.withLock { $0 }]
         }
         #expect(try await look() == [0, 0, 2])
@@ -58,5 +58,17 @@ struct ObjectCacheTests {
         #expect(try await look() == [1, 2, 5])
         try await client.delete(map.key)
         #expect(try await look() == [0, 1, 7])
+    }
+
+    @Test("Neither a long name nor a long list gets into the cache")
+    func boundsEntries() async throws {
+        let store = CountingStore()
+        let (client, cache) = (try await Server(store: store.base).client, ObjectCache(store: store, registry: .hub))
+        let long = ConfigMap.key(namespace: "default", name: String(repeating: "a", count: 1000))
+        #expect(try await cache.find(long) == nil && store.reads.withLock { $0 } == 0)
+        for number in 0...100 {
+            _ = try await client.create(ConfigMap(namespace: "default", name: "map-\(number)"), by: "test")
+        }
+        #expect(try await cache.list(ConfigMap.definition, namespace: "default") == nil)
     }
 }

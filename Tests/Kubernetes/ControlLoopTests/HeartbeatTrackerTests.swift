@@ -87,6 +87,16 @@ struct HeartbeatTrackerTests {
         #expect(machine.expire(at: .seconds(675)).map(\.host) == [0])
     }
 
+    @Test("Hosts that keep returning hide a dead one for no more than three timeouts")
+    func limitsWait() {
+        var machine = HeartbeatTracker<Int>(timeout: .seconds(300))
+        for host in 0...20 { machine.expect(host, at: .zero) }
+        machine.awaitReturn(at: .zero)
+        for host in 1...14 { _ = machine.recordHeartbeat(from: host, at: .seconds(60 * host)) }
+        #expect(!machine.expire(at: .seconds(899)).contains { $0.host == 0 })
+        #expect(machine.expire(at: .seconds(900)).contains { $0.host == 0 })
+    }
+
     @Test("A forgotten host does not time out, and ages count from the last heartbeat")
     func forgottenHostNeverExpires() {
         var machine = HeartbeatTracker<String>(timeout: .seconds(300))

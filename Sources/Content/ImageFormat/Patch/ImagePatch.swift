@@ -51,7 +51,7 @@ public actor ImagePatch {
         else { return nil }
         do {
             if !decoded.contains(where: { $0.range.contains(start) }) { try await decode(segment) }
-        } catch let error as StatusError where [.notAcceptable, .notFound, .forbidden].contains(error.reason) {
+        } catch let error as StatusError where !error.isTransient && error.connectionFailure == nil {
             failure = error
             return nil
         }

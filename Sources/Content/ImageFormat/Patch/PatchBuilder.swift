@@ -6,6 +6,8 @@ public struct PatchBuilder: Sendable {
     private static let partSize: Int64 = 256 << 10
     /// How many parts are sampled at a time.
     private static let batchSize = 32
+    /// The most fingerprints of an older image, which take about 100 MB. A usual image of 2 GB has that many.
+    private static let fingerprintLimit = 3_000_000
 
     /// Runs ``fingerprints(of:)`` for each of several parts. Like ``encode``, it computes on untrusted bytes.
     public var sample: @Sendable ([[UInt8]]) async throws -> [[UInt8]] = { $0.map(PatchBuilder.fingerprints) }
@@ -30,7 +32,7 @@ public struct PatchBuilder: Sendable {
         var places: [UInt32: Int32] = [:]
         for start in stride(from: 0, to: parts.count, by: Self.batchSize) {
             let samples = try await sample(old.read(Array(parts[start...].prefix(Self.batchSize))))
-            for (part, sample) in zip(start..., samples) {
+            for (part, sample) in zip(start..., samples) where places.count < Self.fingerprintLimit {
                 for fingerprint in Self.numbers(in: sample) { places[fingerprint] = Int32(part) }
             }
         }
@@ -80,7 +82,7 @@ public struct PatchBuilder: Sendable {
     private static func groups(of chunks: [Range<Int64>]) -> [[Range<Int64>]] {
         var (groups, size) = ([[Range<Int64>]](), PatchSegment.targetLimit)
         for chunk in chunks {
-            if size + chunk.count > PatchSegment.targetLimit {
+            if size + chunk.count > PatchSegment.targetLimit || groups.last?.count == PatchSegment.rangeLimit {
                 groups.append([])
                 size = 0
             }

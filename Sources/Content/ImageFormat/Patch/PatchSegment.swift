@@ -10,6 +10,8 @@ public struct PatchSegment: Sendable, Hashable {
     /// take three or four times as much memory.
     static let targetLimit = 4 << 20
     static let referenceLimit = 10 << 20
+    /// The most ranges of either kind.
+    static let rangeLimit = 4096
     private static let targetsKey = "dev.corbel.patch.targets"
     private static let referencesKey = "dev.corbel.patch.references"
 
@@ -37,7 +39,7 @@ public struct PatchSegment: Sendable, Hashable {
     }
 
     private static func ranges(_ text: String?, limit: Int) -> [Range<Int64>]? {
-        guard let parts = text?.split(separator: ","), parts.count <= 4096 else { return nil }
+        guard let parts = text?.split(separator: ","), parts.count <= rangeLimit else { return nil }
         let ranges = parts.compactMap { part -> Range<Int64>? in
             let numbers = part.split(separator: "+").compactMap { Int64($0) }
             guard numbers.count == 2, (0..<1 << 48).contains(numbers[0]), (1...Int64(limit)).contains(numbers[1]) else {

@@ -99,9 +99,18 @@ public struct HubCache: Sendable {
         let objects = (try? response.get().items) ?? []
         return switch query {
         case .object(let key): CachedVersion(key.kind, name: key.name, objects: objects)
-        case .list(let kind, _): CachedVersion(kind, name: "", objects: objects)
+        case .list(let kind, let options): CachedVersion(kind, name: options.selectedName ?? "", objects: objects)
         }
     }
 
     mutating func evict(unusedSince uptime: Duration) { entries = entries.filter { $0.value.lastUse >= uptime } }
+}
+
+extension ListOptions {
+    /// The name of the only object that the list can contain, which the hub checks without reading the others.
+    fileprivate var selectedName: String? {
+        let prefix = "metadata.name="
+        guard fieldSelector.hasPrefix(prefix), !fieldSelector.contains(",") else { return nil }
+        return String(fieldSelector.dropFirst(prefix.count))
+    }
 }

@@ -35,8 +35,11 @@ extension RegistrationHandler {
         let texts = request.query.filter { $0.name == CachedVersion.parameter }.map { $0.value }
         guard (1...CachedVersion.limit).contains(texts.count) else { return nil }
         var outdated: [Int] = []
+        var checked: Set<[String]> = []
         for (position, text) in texts.enumerated() {
-            if let cached = CachedVersion(text), try await isCurrent(cached, for: request.user, in: host.namespace) {
+            if let cached = CachedVersion(text), checked.insert([cached.kind.kind, cached.name]).inserted,
+                try await isCurrent(cached, for: request.user, in: host.namespace)
+            {
                 continue
             }
             outdated.append(position)
@@ -57,6 +60,7 @@ extension RegistrationHandler {
             try await cached.name.isEmpty
             ? authorizer.objects.list(definition, namespace: namespace)
             : [authorizer.objects.find(key)].compactMap(\.self)
+        guard let stored else { return false }
         var visible: [Unstructured] = []
         for object in stored where await authorizer.maySee(object, user: user) { visible.append(object) }
         return CachedVersion(cached.kind, name: cached.name, objects: visible) == cached

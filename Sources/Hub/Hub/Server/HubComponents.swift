@@ -63,7 +63,8 @@ struct HubComponents: Sendable {
         registry = Registry(
             storage: QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: true, time: time), time: time,
             random: environment.random)
-        patches = PatchService(registry: registry, workers: environment.workers, time: time, logger: environment.logger)
+        patches = PatchService(
+            registry: userRegistry, workers: environment.workers, time: time, logger: environment.logger)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys, hostBudget, in: environment)
         // Last, since it takes longest.
