@@ -194,6 +194,10 @@ extension Schema {
     private func stringErrors(
         _ text: String, at path: @autoclosure () -> FieldPath, _ patterns: Patterns
     ) -> [FieldError] {
+        if format == "uri", text.contains("@"), ServerURL(text) == nil {
+            // The value is left out: it may have a password.
+            return [FieldError(.invalid, path().description, "must be a URL without a user name or a password")]
+        }
         // Counting takes time, and no text has more characters than bytes.
         let length = minLength == nil && text.utf8.count <= maxLength ?? .max ? 0 : text.unicodeScalars.count
         if let maxLength, length > maxLength {

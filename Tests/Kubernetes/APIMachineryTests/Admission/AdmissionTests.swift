@@ -403,3 +403,13 @@ struct ManifestValidationTests {
         #expect(ManifestValidation.problems(of: manifest).map(\.field) == fields)
     }
 }
+
+@Suite("Validation of URLs")
+struct URLValidationTests {
+    @Test("The error about a URL does not repeat its password", arguments: ["https://root:S3CRET@a", "root:S3CRET@a"])
+    func hidesPassword(address: String) {
+        let spec: JSONValue = ["bmc": ["address": .string(address), "credentialsFrom": ["name": "bmc"]]]
+        let errors = EdgeHost.definition.schema.validate(["spec": spec], old: nil, at: "")
+        #expect(errors.map(\.field).contains("spec.bmc.address") && !"\(errors)".contains("S3CRET"))
+    }
+}
