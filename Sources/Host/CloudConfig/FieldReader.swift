@@ -16,7 +16,7 @@ struct FieldReader {
 
     func text(_ errors: inout [FieldError]) -> String? {
         if let text = json.stringValue { return text }
-        wrongType("a string", &errors)
+        wrongType(json.doubleValue == nil ? "a string" : "a string: put the number in quotes", &errors)
         return nil
     }
 

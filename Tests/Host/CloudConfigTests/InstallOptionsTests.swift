@@ -47,6 +47,7 @@ struct InstallOptionsTests {
         arguments: [
             (#"{"devise": "auto"}"#, "install.devise"), (#"{"device": "/dev/disk/by-label/x"}"#, "install.device"),
             (#"{"device": "/dev/disk/by-id/x-part1"}"#, "install.device"),
+            (#"{"device": "/dev/sda1"}"#, "install.device"), (#"{"device": "/dev/nvme0n1p1"}"#, "install.device"),
             (#"{"device": ["/dev/sda", "/dev/sdb"]}"#, "install.mirror"),
             (#"{"device": "/dev/sda", "diskSelector": {"type": "ssd"}}"#, "install.diskSelector"),
             (#"{"diskSelector": {}}"#, "install.diskSelector"),

@@ -126,16 +126,18 @@ public struct InstallOptions: Sendable, Hashable {
         for entry in device.json.arrayValue == nil ? [device] : device.items(&errors) {
             guard let path = entry.text(&errors) else { continue }
             devices.append(path)
-            if path.wholeMatch(of: /\/dev\/(disk\/by-(id|path)\/)?[^\/\s]+/) == nil || path.contains(/-part[0-9]+$/) {
-                let detail =
-                    "must be auto, a whole disk in /dev/disk/by-path or /dev/disk/by-id, or one such as /dev/sda"
+            let isPartition = path.contains(/(-part|^\/dev\/((s|v|xv)d[a-z]+|(nvme|mmcblk)\w+p))[0-9]+$/)
+            if path.wholeMatch(of: /\/dev\/(disk\/by-(id|path)\/)?[^\/\s]+/) == nil || isPartition {
+                let detail = "must be a whole disk in /dev/disk/by-path or /dev/disk/by-id, or one such as /dev/sda"
                 errors.append(.invalid(entry.path, entry.json, detail))
             }
         }
         if diskSelector != nil {
             errors.append(.forbidden(device.path, "set either this or install.diskSelector"))
         } else if devices.count != (isMirrored ? 2 : 1) || Set(devices).count < devices.count {
-            errors.append(.invalid(device.path, device.json, "must be one disk, or with install.mirror a list of two"))
+            errors.append(
+                .invalid(
+                    device.path, device.json, "must be one disk, or with install.mirror a list of two different ones"))
         }
     }
 

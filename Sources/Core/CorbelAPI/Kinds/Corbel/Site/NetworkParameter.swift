@@ -8,6 +8,8 @@ public struct NetworkParameter: Sendable {
     /// The modes of a bond in which the parameter has an effect; empty for all.
     let modes: [SiteInterface.BondMode]
     let schema: Schema
+    /// The seconds that the kernel allows for a timer of STP.
+    private(set) var seconds: ClosedRange<Int>?
 
     private init(
         _ key: String, _ setting: String, _ schema: Schema, unit: String = "", modes: [SiteInterface.BondMode] = []
@@ -22,9 +24,19 @@ public struct NetworkParameter: Sendable {
         self.schema = schema
     }
 
-    private static func time(_ key: String, _ setting: String, unit: String, _ description: String) -> Self {
+    private static func time(
+        _ key: String, _ setting: String, unit: String, _ description: String, seconds: ClosedRange<Int>? = nil
+    ) -> Self {
         let schema = Schema(.intOrString, "\(description) A number is in \(unit == "s" ? "seconds" : "milliseconds").")
-        return Self(key, setting, schema, unit: unit)
+        var parameter = Self(key, setting, schema, unit: unit)
+        parameter.seconds = seconds
+        return parameter
+    }
+
+    /// Parses a time, which is in this parameter's unit unless it has one.
+    func time(of value: JSONValue) -> Duration? {
+        let text = value.stringValue ?? value.encodedText
+        return Duration(goNotation: text.hasSuffix("s") ? text : text + unit)
     }
 
     private static let withPrimary: [SiteInterface.BondMode] = [.activeBackup, .transmitBalancing, .adaptiveBalancing]
@@ -72,9 +84,11 @@ public struct NetworkParameter: Sendable {
             "stp", "STP",
             .boolean("Whether to use the Spanning Tree Protocol. With `parameters`, the default is yes.")),
         Self("priority", "Priority", .integer("The bridge with the lowest priority is the tree's root.", 0...65535)),
-        time("forward-delay", "ForwardDelaySec", unit: "s", "How long a port listens, and then learns, with STP."),
-        time("hello-time", "HelloTimeSec", unit: "s", "The interval of STP's hello packets."),
-        time("max-age", "MaxAgeSec", unit: "s", "How long a hello packet is valid."),
+        time(
+            "forward-delay", "ForwardDelaySec", unit: "s", "How long a port listens, and then learns, with STP.",
+            seconds: 2...30),
+        time("hello-time", "HelloTimeSec", unit: "s", "The interval of STP's hello packets.", seconds: 1...10),
+        time("max-age", "MaxAgeSec", unit: "s", "How long a hello packet is valid.", seconds: 6...40),
         time("ageing-time", "AgeingTimeSec", unit: "s", "How long the bridge remembers a MAC address."),
     ]
 }

@@ -25,7 +25,18 @@ extension NetworkLink {
         if let other = others.first(where: { names.contains($0.id) || names.contains($0.device.newName ?? "") }) {
             problems.append(.forbidden(path, "\(other.kind.rawValue).\(other.id) has the same name"))
         }
-        if let match = device.match, let other = others.first(where: { $0.device.match == match }) {
+        if names.contains("lo") { problems.append(.forbidden(path, "lo is the name of the loopback device")) }
+        for (index, address) in device.ipAddresses.enumerated() {
+            guard let other = others.first(where: { $0.device.ipAddresses.contains(address) }) else { continue }
+            problems.append(
+                .invalid("\(path).addresses[\(index)]", "\(address)", "must not also be one of \(other.id)"))
+        }
+        let mac = device.match?.macAddress?.lowercased()
+        if let match = device.match,
+            let other = others.first(where: {
+                $0.device.match == match || mac != nil && $0.device.match?.macAddress?.lowercased() == mac
+            })
+        {
             problems.append(.invalid("\(path).match", match.json, "must differ from that of \(other.id)"))
         }
         if let owner = others.first(where: { $0.device.ports.contains(id) }),
@@ -95,8 +106,20 @@ extension NetworkLink {
             if parameter.key == "primary", !device.ports.contains(value.stringValue ?? "") {
                 return .invalid(field, value, "must be one of `interfaces`")
             }
-            guard !parameter.unit.isEmpty, let text = value.stringValue else { return nil }
-            return ValueSyntax.time.problems(in: text, at: field).first
+            if parameter.key == "min-links", value.intValue ?? 0 > device.ports.count {
+                return .invalid(field, value, "must be at most \(device.ports.count), the number of `interfaces`")
+            }
+            guard !parameter.unit.isEmpty else { return nil }
+            if let problem = ValueSyntax.time.problems(in: value.stringValue, at: field).first { return problem }
+            let interval = device.parameters?["mii-monitor-interval"].flatMap { parameter.time(of: $0) }
+            if kind == .bond, parameter.key.hasSuffix("-delay"), interval == .zero, parameter.time(of: value) != .zero {
+                return .forbidden(field, "has no effect while mii-monitor-interval is 0")
+            }
+            guard let seconds = parameter.seconds, device.parameters?["stp"] != false,
+                let time = parameter.time(of: value),
+                time < .seconds(seconds.lowerBound) || time > .seconds(seconds.upperBound)
+            else { return nil }
+            return .invalid(field, value, "must be from \(seconds.lowerBound) to \(seconds.upperBound) s with STP")
         }
     }
 }
@@ -109,6 +132,12 @@ extension NetworkDevice {
         problems += ValueSyntax.macAddress.problems(in: self.macAddress, at: "\(path).macaddress")
         problems += ValueSyntax.interface.problems(in: self.newName, at: "\(path).set-name")
         problems += matchProblems(at: path)
+        if let mac = self.macAddress, let first = UInt8(mac.prefix(2), radix: 16), first & 1 == 1 {
+            problems.append(.invalid("\(path).macaddress", .string(mac), "must be unicast: its first byte is even"))
+        }
+        if let mtu = self.mtu, mtu < 1280, self.dhcp6 || ipAddresses.contains(where: { $0.bytes.count == 16 }) {
+            problems.append(.invalid("\(path).mtu", JSONValue(mtu), "must be at least 1280 for IPv6"))
+        }
         if has(\.dhcp4Overrides), !self.dhcp4 {
             problems.append(.forbidden("\(path).dhcp4-overrides", "has no effect without dhcp4"))
         }

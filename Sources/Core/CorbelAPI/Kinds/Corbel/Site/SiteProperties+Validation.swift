@@ -27,7 +27,7 @@ extension SiteProperties {
 
     private func nodeAddressProblems(at path: String) -> [FieldError] {
         let (field, given) = ("\(path).nodeAddresses", self.nodeAddresses)
-        let problems = ValueSyntax.addressOrRange.problems(in: given, at: field)
+        let problems = ValueSyntax.nodeAddress.problems(in: given, at: field)
         guard problems.isEmpty, Set(given.map { $0.contains(":") }).count < given.count else { return problems }
         return [.invalid(field, JSONValue(given), "must have at most one entry for IPv4 and one for IPv6")]
     }

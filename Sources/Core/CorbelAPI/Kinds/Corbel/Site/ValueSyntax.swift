@@ -4,8 +4,20 @@ struct ValueSyntax: Sendable {
     let isValid: @Sendable (String) -> Bool
 
     static let address = ValueSyntax(meaning: "an IP address, such as 192.0.2.53") { IPAddress($0) != nil }
-    static let prefixedAddress = ValueSyntax(meaning: "an IP address with a prefix length, such as 192.0.2.11/24") {
-        IPAddressRange($0) != nil
+    static let prefixedAddress = ValueSyntax(meaning: "a host's IP address with a prefix length, such as 192.0.2.11/24")
+    { text in
+        guard let range = IPAddressRange(text), let address = IPAddress(String(text.prefix { $0 != "/" })),
+            !isAmong(["127.0.0.0/8", "224.0.0.0/4", "::1/128", "ff00::/8"], text)
+        else { return false }
+        guard !range.isIPv6, range.prefix < 31 else { return true }
+        // The first address names the network, and the last one is for broadcasts.
+        let mask = UInt32.max >> range.prefix
+        let number = address.bytes.reduce(UInt32(0)) { $0 << 8 | UInt32($1) } & mask
+        return number != 0 && number != mask
+    }
+    static let nodeAddress = ValueSyntax(meaning: "a routable IP address or a range, such as 192.0.2.0/24") {
+        ValueSyntax.addressOrRange.isValid($0)
+            && !isAmong(["127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::1/128", "fe80::/10", "ff00::/8"], $0)
     }
     static let domain = ValueSyntax(meaning: "a DNS name, such as example.com") {
         $0.utf8.count <= 253 && $0.wholeMatch(of: /[-A-Za-z0-9_]+(\.[-A-Za-z0-9_]+)*/) != nil
@@ -30,6 +42,12 @@ struct ValueSyntax: Sendable {
     }
     static let time = ValueSyntax(meaning: "a number, or a time such as 100ms or 2s") {
         $0.wholeMatch(of: /[0-9]{1,7}(ms|s)?/) != nil
+    }
+
+    /// Whether an address, or the one in front of a prefix length, is in one of the ranges.
+    private static func isAmong(_ ranges: [String], _ text: String) -> Bool {
+        guard let address = IPAddress(String(text.prefix { $0 != "/" })) else { return false }
+        return ranges.contains { IPAddressRange($0)?.contains(address) == true }
     }
 
     func problems(in value: String?, at path: String) -> [FieldError] {
