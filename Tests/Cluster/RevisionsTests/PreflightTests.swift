@@ -120,6 +120,31 @@ struct PreflightTests {
         #expect(found == (conflicts ? ["!AddressConflict w1"] : []))
     }
 
+    @Test(
+        "A joining host whose static address is the endpoint or another host's blocks",
+        arguments: [("192.0.2.10", true), ("192.0.2.11", true), ("192.0.2.12", false)])
+    func reportsStaticAddresses(address: String, conflicts: Bool) {
+        let found = findings { site in
+            site.joining = ["w1"]
+            site.cluster.spec["pools"] = [["name": "m", "role": "control-plane", "hosts": ["m1", "m2", "m3"]]]
+            for (name, own) in [("m1", "192.0.2.11"), ("w1", address)] {
+                site.change(name) { $0.spec["site"] = ["interfaces": [["name": "e", "addresses": ["\(own)/24"]]]] }
+            }
+        }
+        #expect(found == (conflicts ? ["!AddressConflict w1"] : []))
+    }
+
+    @Test("With fencing, a host without a management controller of its own gets a warning")
+    func reportsUnavailableFencing() {
+        var site = Site()
+        site.cluster.spec["fencing"] = ["enabled": true]
+        site.cluster.spec["pools"] = [["name": "m", "role": "control-plane", "hosts": ["m1", "m2", "m3", "w1"]]]
+        for (name, address) in [("m1", "https://a"), ("m2", "https://b"), ("m3", "https://b")] {
+            site.change(name) { $0.spec["bmc"] = ["address": .string(address)] }
+        }
+        #expect(site.preflight.findings.filter { $0.reason == .fencingUnavailable }.map(\.host) == ["m2", "m3", "w1"])
+    }
+
     @Test("An unreachable host blocks if it exhausts its pool's maxUnavailable and its site reports it too")
     func unreachableHostBlocks() {
         func found(_ host: String, maxUnavailable: Int = 1, _ reason: String = "HostUnreachable") -> [String] {

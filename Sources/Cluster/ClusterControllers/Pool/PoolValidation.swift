@@ -51,6 +51,9 @@ public enum PoolValidation {
             return pool.witness == nil ? [] : [.forbidden(field, "only the control plane can have a witness")]
         }
         let value = JSONValue.string(pool.witness ?? "")
+        if let witness = pool.witness, !pool.hosts.contains(witness) {
+            return [.invalid(field, value, "must be one of the pool's hosts: add \(witness) to `hosts`")]
+        }
         if let witness = pool.witness, !pool.activeHosts.contains(witness) || pool.replicas < 3 {
             return [.invalid(field, value, "must be one of the pool's active hosts, of which there are 3 or 5")]
         }
@@ -97,7 +100,9 @@ public enum PoolValidation {
         let before = former?.replicas ?? 0
         guard Redundancy.supportedSizes.contains(pool.replicas) else {
             var detail = "a control plane has 1, 3 or 5 hosts"
-            if let even = EvenControlPlane(size: pool.replicas, among: pools) {
+            if pool.witness != nil {
+                detail += ", including its witness"
+            } else if let even = EvenControlPlane(size: pool.replicas, among: pools) {
                 detail += ": \(even.explanation)"
                 let added = pool.activeHosts.last { former?.activeHosts.contains($0) != true }
                 if let added, pool.replicas > before { detail += ". \(even.offer(for: added))" }

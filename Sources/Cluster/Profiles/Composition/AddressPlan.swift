@@ -18,6 +18,7 @@ struct AddressPlan {
         let pods = network.podCIDR.split(separator: ",").compactMap { IPAddressRange($0) }
         for range in pods { checkSize(of: range, distribution.podPrefixes(isIPv6: range.isIPv6, values: values)) }
         checkFamily()
+        checkDualStack()
         for layer in layers where layer.type == .cni { checkRanges(of: layer, within: pods) }
     }
 
@@ -47,6 +48,20 @@ struct AddressPlan {
             "spec.network.serviceCIDR starts with IPv6, so the API server fails on a host with an IPv4 address: "
                 + remedy
         )
+    }
+
+    private mutating func checkDualStack() {
+        let (pods, services) = (network.podCIDR.contains(","), network.serviceCIDR.contains(","))
+        if pods != services {
+            let (dual, single) = pods ? ("podCIDR", "serviceCIDR") : ("serviceCIDR", "podCIDR")
+            warn("spec.network.\(dual) is dual-stack, but Services work only in the family of \(single): give both two")
+        }
+        if pods, network.overlay != nil {
+            warn("spec.network.podCIDR is dual-stack, but the overlay gives hosts only IPv4 addresses")
+        }
+        if network.controlPlaneEndpoint?.host?.contains(":") == true, !network.serviceCIDR.contains(":") {
+            warn("spec.network.controlPlaneEndpoint is IPv6, but the cluster is IPv4: every host needs both families")
+        }
     }
 
     private mutating func checkRanges(of layer: RevisionLayer, within pods: [IPAddressRange]) {

@@ -91,7 +91,8 @@ extension UpdatePlan {
         let pools = Set(hosts.filter { $0.role == .worker }.map(\.pool))
         return [pools.count > 1 ? "Hosts, in order (the pools of workers proceed side by side):" : "Hosts, in order:"]
             + hosts.enumerated().map { index, host in
-                "    \(index + 1). \(host.name) (\(host.role.rawValue), pool \(host.pool)): \(host.impact.rawValue)"
+                let role = host.isWitness ? "witness" : host.role.rawValue
+                return "    \(index + 1). \(host.name) (\(role), pool \(host.pool)): \(host.impact.rawValue)"
             }
     }
 

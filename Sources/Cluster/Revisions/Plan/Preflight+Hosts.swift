@@ -42,16 +42,54 @@ extension Preflight {
             remedy: "compare its code, then run `corbel host approve \(host.name) -n \(host.namespace)`")
     }
 
-    /// The host could not be reached from its own cluster, whose routes would take that address for a pod's or a
-    /// service's.
-    static func addressConflict(of host: EdgeHost, joining cluster: EdgeCluster) -> Finding? {
-        guard let address = host.address, let range = (cluster.network ?? NetworkSpec()).range(containing: address)
-        else { return nil }
-        return Finding(
-            .blocks, .addressConflict, host: host.name,
-            message: "the address of \(host.name), \(address), is within spec.network.\(range)",
-            remedy: "choose a range outside the site's network before the cluster is provisioned, or give the host "
-                + "another address")
+    /// Checks the reported address of a host, and the static ones of its site properties.
+    static func addressConflict(of host: EdgeHost, joining cluster: EdgeCluster, among hosts: [EdgeHost]) -> Finding? {
+        let network = cluster.network ?? NetworkSpec()
+        let members = Set(cluster.pools.flatMap(\.activeHosts))
+        let others = hosts.filter { $0.name != host.name && members.contains($0.name) }
+        for address in [host.address].compactMap(\.self) + host.staticAddresses {
+            func finding(_ fact: String, _ remedy: String) -> Finding {
+                Finding(
+                    .blocks, .addressConflict, host: host.name,
+                    message: "the address of \(host.name), \(address), \(fact)", remedy: remedy)
+            }
+            // The cluster's routes would take that address for a pod's or a service's.
+            if let range = network.range(containing: address) {
+                return finding(
+                    "is within spec.network.\(range)",
+                    "choose a range outside the site's network before the cluster is provisioned, or give the host "
+                        + "another address")
+            }
+            guard host.staticAddresses.contains(address) else { continue }
+            if address == network.controlPlaneEndpoint?.host, cluster.controlPlanePool?.replicas ?? 0 > 1 {
+                return finding("is the cluster's endpoint", "give the host another address: the endpoint moves")
+            }
+            if let other = others.first(where: { $0.staticAddresses.contains(address) }) {
+                return finding("is also that of \(other.name)", "correct spec.site of one of the EdgeHosts")
+            }
+        }
+        return nil
+    }
+
+    static func unavailableFencing(of cluster: EdgeCluster, _ hosts: [EdgeHost]) -> [Finding] {
+        guard cluster.fencing.isEnabled else { return [] }
+        let names = cluster.pools.flatMap(\.activeHosts)
+        guard names.count > 1 else {
+            let message = "fencing has no effect: only another host could switch a host off"
+            return [
+                Finding(.warns, .fencingUnavailable, message: message, remedy: "add hosts, or disable spec.fencing")
+            ]
+        }
+        let members = hosts.filter { names.contains($0.name) }
+        return members.compactMap { host in
+            let twin = members.first { $0.name != host.name && $0.bmc?.address == host.bmc?.address }
+            guard let fact = host.bmc == nil ? "no spec.bmc" : twin.map({ "the spec.bmc.address of \($0.name)" })
+            else { return nil }
+            return Finding(
+                .warns, .fencingUnavailable, host: host.name,
+                message: "\(host.name) has \(fact), so a person has to confirm that it is off",
+                remedy: "name its own management controller in spec.bmc of its EdgeHost")
+        }
     }
 
     static func unreachable(_ host: EdgeHost, isBlocking: Bool) -> Finding? {
@@ -151,4 +189,8 @@ extension Preflight {
             return failed
         }
     }
+}
+
+extension EdgeHost {
+    fileprivate var staticAddresses: [String] { self.site.links.flatMap(\.device.ipAddresses).map(\.description) }
 }

@@ -40,7 +40,7 @@ public struct Preflight: Sendable, Hashable {
         endOfLife = EndOfLife(ofKubernetes: target.kubernetesVersion, now: now)
         let ofContent =
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
-            + Self.unsupportedWitness(of: cluster, with: target)
+            + Self.unsupportedWitness(of: cluster, with: target) + Self.unavailableFencing(of: cluster, hosts)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter
@@ -68,7 +68,7 @@ public struct Preflight: Sendable, Hashable {
             }
             let findings: [Finding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
-                joins ? Self.addressConflict(of: host, joining: cluster) : nil,
+                joins ? Self.addressConflict(of: host, joining: cluster, among: hosts) : nil,
                 Self.platformMismatch(of: host, with: target),
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),

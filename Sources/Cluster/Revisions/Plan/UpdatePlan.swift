@@ -53,9 +53,11 @@ public struct UpdatePlan: Sendable, Hashable {
                 let sentences = IrreversibleSteps.sentences(of: diff, from: origin, to: new)
                 for sentence in sentences where !irreversible.contains(sentence) { irreversible.append(sentence) }
             }
-            return PlanRecord.Host(
+            var planned = PlanRecord.Host(
                 name: host.name, pool: host.pool, role: host.role, impact: diff.impact(on: host.name),
                 fromRevision: origin?.name)
+            planned.isWitness = host.isWitness
+            return planned
         }
         merged.disregardHosts(except: hosts.map(\.name))
         if let applied = origins.applied {

@@ -39,6 +39,7 @@ struct HostGroup: Sendable {
         guard let pool else { return "Leaving" }
         if pool.spares.contains(host) { return "Spare" }
         guard pool.activeHosts.contains(host) else { return "Standby" }
+        if pool.witness == host { return "Witness" }
         return pool.role == .controlPlane ? "Control plane" : "Worker"
     }
 }

@@ -32,6 +32,7 @@ struct HostOverview {
             ("Memory", inventory.memoryBytes.map(ByteCount.text)),
             ("Size of a slot", inventory.slotBytes.map(ByteCount.text)),
             ("Space for downloads", inventory.imageRoomBytes.map(ByteCount.text)), ("Agent", host.agentVersion),
+            ("Management controller", host.bmc?.address),
         ]
         let facts = all.compactMap { fact in fact.value.map { HTML.fact(fact.name, $0) } }
         return facts.isEmpty ? .paragraph("The host has not reported its inventory yet.") : .facts { HTML(facts) }

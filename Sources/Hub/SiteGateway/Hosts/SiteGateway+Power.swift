@@ -27,6 +27,10 @@ extension SiteGateway {
                 namespace: host.namespace, name: name)
             guard await authorizer.allows(attributes) else { throw attributes.forbiddenError }
         }
+        if via == host.name { throw StatusError(.badRequest, "--via: \(host.name) cannot switch itself") }
+        if let via, try await client.find(EdgeHost.self, namespace: host.namespace, name: via) == nil {
+            throw StatusError(.notFound, "--via: the project \(host.namespace) has no host \(via)")
+        }
         let neighbours = via.map { [$0] } ?? cluster?.controlPlaneMembers ?? []
         order.bmc = bmc
         order.credentials = try await client.find(Secret.self, namespace: host.namespace, name: name)

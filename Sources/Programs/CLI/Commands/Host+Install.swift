@@ -63,11 +63,12 @@ extension Host {
 
         func validate() throws {
             let (names, macs) = (listed.map(\.name), listed.compactMap(\.mac))
+            let repeated = (names + macs).first { entry in (names + macs).count { $0 == entry } > 1 }
             let rules: [(holds: Bool, text: String)] = [
                 (via != nil || listen != nil, "name the server of the installer with --via HOST or --listen ADDRESS"),
                 (listen.map { IPAddress($0) != nil } ?? true, "--listen: \(listen ?? "") is not an IP address"),
                 (names.count <= InstallOrder.limit, "list at most \(InstallOrder.limit) machines"),
-                (Set(names + macs).count == names.count + macs.count, "a name or a MAC address is listed twice"),
+                (repeated == nil, "\(repeated ?? "") is listed twice"),
                 (confirm.allSatisfy(names.contains), "--confirm: must be one of \(names.joined(separator: ", "))"),
                 (!names.contains(via ?? ""), "--via: \(via ?? "") cannot install itself"),
                 (site.address == nil || names.count == 1, "--address is for one machine: install each by itself"),

@@ -84,7 +84,9 @@ public struct Finding: NestedObject {
         case providerFailed = "ProviderFailed"
         /// A host's disk is almost full.
         case diskFull = "DiskFull"
-        /// A host's address is within the range of the pods or the services.
+        /// Fencing is enabled, but cannot switch off a host.
+        case fencingUnavailable = "FencingUnavailable"
+        /// A host's address is that of the endpoint or of another host, or within the range of the pods or the services.
         case addressConflict = "AddressConflict"
         /// While a host is drained, one of its pods fits on no other node.
         case podDoesNotFit = "PodDoesNotFit"

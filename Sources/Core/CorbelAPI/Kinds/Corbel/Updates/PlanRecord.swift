@@ -95,6 +95,7 @@ public struct PlanRecord: NestedObject {
             public let name = Field<String>("name", "The name of the EdgeHost.")
             public let pool = Field<String>("pool", "The host's pool.")
             public let role = Field<HostPool.Role>("role", "The role of the host.", ifAbsent: .worker)
+            public let isWitness = Field<Bool>("witness", "Whether the host runs only a member of etcd.", .omitEmpty)
             public let impact = Field<Impact>("impact", "The highest impact on the host.", ifAbsent: .noOp)
             public let fromRevision = Field<String?>(
                 "from", "The revision that the host runs; absent for a new cluster.")
