@@ -1,6 +1,7 @@
 """A host of the lab that is a virtual machine, and so boots Corbel's own boot loader and kernel. It needs QEMU."""
 
 import json
+import os
 import re
 import subprocess
 from collections.abc import Iterator
@@ -48,7 +49,8 @@ def machine(lab: Lab, system: systems.System, installs: bool = False) -> Iterato
     run("ip", "tuntap", "add", NAME, "mode", "tap")
     run("ip", "link", "set", NAME, "master", network.BRIDGE, "up")
     command = f"""
-        qemu-system-x86_64 -machine pc,graphics=off -accel tcg -cpu Nehalem -smp 2 -m 4096 -nodefaults -display none
+        qemu-system-x86_64 -machine pc,graphics=off -cpu Nehalem -smp 2 -m 4096 -nodefaults -display none
+        -accel {os.environ.get("ACCELERATOR", "tcg")}
         -device virtio-rng-pci -netdev tap,id=net,ifname={NAME},script=no,downscript=no
         -device virtio-net-pci,netdev=net,romfile=,mac={network.mac_address(2)} -boot order=cd
     """.split() + ["-drive", f"if=virtio,format=raw,cache=unsafe,file={disk}", "-serial", f"file:{console}"]
