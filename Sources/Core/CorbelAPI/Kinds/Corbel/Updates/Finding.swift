@@ -86,7 +86,7 @@ public struct Finding: NestedObject {
         case diskFull = "DiskFull"
         /// Fencing is enabled, but cannot switch off a host.
         case fencingUnavailable = "FencingUnavailable"
-        /// A host's address is that of the endpoint or of another host, or within the range of the pods or the services.
+        /// A host's address is that of the endpoint or of another host, or in the range of the pods or the services.
         case addressConflict = "AddressConflict"
         /// While a host is drained, one of its pods fits on no other node.
         case podDoesNotFit = "PodDoesNotFit"
