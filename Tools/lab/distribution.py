@@ -61,10 +61,11 @@ def archives() -> list[Path]:
 def values(kubernetes: str) -> str:
     """Returns what the lab adds to the values of the pack."""
     if IS_KUBEADM:
+        own = KUBEADM_VALUES.read_text().replace("imageTag: 3.5.16-0", f"imageTag: {programs.etcd_version()}-0")
         if not _needs_crictl(kubernetes) or shutil.which("crictl"):
-            return KUBEADM_VALUES.read_text()
+            return own
         print(f"         there is no crictl, so kubeadm {kubernetes} skips its preflight checks", flush=True)
-        return KUBEADM_VALUES.read_text().replace("  config:\n", "  config:\n" + WITHOUT_PREFLIGHT, 1)
+        return own.replace("  config:\n", "  config:\n" + WITHOUT_PREFLIGHT, 1)
     config = {}
     for component, flags in ARGUMENTS.items():
         if NAME == "canonical":

@@ -276,11 +276,22 @@ struct ContractTests {
         #expect(config["ingress-controller"]?.stringValue == (version == "1.36.0" ? "none" : nil))
     }
 
+    @Test("K3s and RKE2 leave the snapshots of etcd to Corbel", arguments: ["k3s", "rke2"])
+    func takesNoSnapshots(name: String) throws {
+        let own = name == "k3s" ? Rancher.k3s : Rancher.rke2
+        let config = try JSONValue(parsing: own.configuration(node(.controlPlane, "1.33.6"))[0].content)
+        #expect(config["etcd-disable-snapshots"] == true)
+        let values: JSONValue = ["cluster": ["config": ["etcd-snapshot-retention": 5]]]
+        #expect(own.problems(kubernetesVersion: "1.33.6", values: values).first?.detail.contains("spec.backup") == true)
+    }
+
     @Test("K3s and RKE2 warn about what another `disable` turns on")
     func warnsAboutEnabledComponents() {
         let given: JSONValue = ["disable": ["local-storage,servicelb", "rke2-ingress-nginx"]]
-        for (own, enabled) in [(Rancher.k3s, "on metrics-server, traefik:"), (Rancher.rke2, "on rke2-metrics-server:")]
-        {
+        for (own, enabled) in [
+            (Rancher.k3s, "on metrics-server, traefik:"),
+            (Rancher.rke2, "on rke2-metrics-server, rke2-snapshot-controller,"),
+        ] {
             let warning = own.normalized(given, version: "1.33.6", network: NetworkSpec()).overridden.first ?? ""
             #expect(warning.contains(enabled))
         }

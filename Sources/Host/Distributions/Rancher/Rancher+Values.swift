@@ -9,6 +9,10 @@ extension Rancher {
         ("advertise-address node-ip node-name with-node-id", "the host's name and address are used"),
         ("advertise-port apiserver-bind-address supervisor-port", "hosts expect the usual ports"),
         ("cluster-reset cluster-reset-restore-path", "use `corbel cluster restore`"),
+        (
+            RancherFlags.server.filter { $0.hasPrefix("etcd-s3") || $0.hasPrefix("etcd-snapshot-") }.sorted()
+                .joined(separator: " "), "Corbel takes the snapshots, and encrypts them: use `spec.backup`"
+        ),
         ("config rootless", "Corbel runs the program"),
         (
             "datastore-cafile datastore-certfile datastore-endpoint datastore-keyfile disable-agent disable-apiserver "
@@ -18,7 +22,7 @@ extension Rancher {
         (
             "default-runtime disable-default-registry-endpoint docker embedded-registry nonroot-devices "
                 + "private-registry snapshotter",
-            "pods run in the system's containerd, so configure that"
+            "pods run in the containerd that Corbel starts, so configure that"
         ),
     ]
 
@@ -30,12 +34,13 @@ extension Rancher {
     }
 
     /// Returns the settings that follow from the cluster. The program's own balancers take `lb-server-port` and the
-    /// port below it, and its cloud controller would give Nodes provider IDs that are not Corbel's.
+    /// port below it, and its cloud controller would give Nodes provider IDs that are not Corbel's. Its own
+    /// snapshots are not encrypted, and would take the room that Corbel's need.
     private func determined(podCIDR: String, serviceCIDR: String) -> JSONValue {
         fixed.overlaid(with: [
             "cluster-cidr": .string(podCIDR), "service-cidr": .string(serviceCIDR),
             "container-runtime-endpoint": .string("unix://\(Self.containerd)"), "disable-cloud-controller": true,
-            "lb-server-port": 6446, "write-kubeconfig": .string(layout.adminKubeconfig),
+            "etcd-disable-snapshots": true, "lb-server-port": 6446, "write-kubeconfig": .string(layout.adminKubeconfig),
         ])
     }
 

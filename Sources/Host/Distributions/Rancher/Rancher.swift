@@ -37,7 +37,8 @@ struct Rancher: SupervisedDistribution {
     var image: ImageRecipe {
         let service = unit(["ExecStartPre=\(setUp)", "ExecStart=\(program) $ROLE --config \(configurationPath)"])
         return ImageRecipe(
-            programs: ["etcd", "etcdctl", "etcdutl", "kubectl", name], versionProgram: name,
+            programs: ["etcd", "etcdctl", "etcdutl", "kubectl", name], versionProgram: name, needsRuntime: true,
+            runtimeImage: hasStaticPods ? "\(name)-runtime" : nil,
             files: [service, HostFile(path: Self.setUpPath, text: setUpScript, mode: 0o755)])
     }
 

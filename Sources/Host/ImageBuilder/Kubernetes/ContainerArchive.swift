@@ -36,12 +36,22 @@ struct ContainerArchive {
     /// The list that `import-images` reads.
     var list: String { images.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)\n" }.joined() }
 
-    /// Extracts a program of Kubernetes from the image of the same name, and returns its path; `nil` if there is none.
-    func extract(_ program: String, into directory: String, tools: RequiredTools) async throws -> String? {
-        let file = "usr/local/bin/\(program)"
+    /// Whether the archive has an image whose repository ends in `name`.
+    func has(_ name: String) -> Bool { layers[name] != nil }
+
+    /// Extracts a program from an image, and returns its path; `nil` if there is none.
+    ///
+    /// - Parameters:
+    ///   - image: The last part of the image's repository; by default the program's name, as for Kubernetes.
+    ///   - folder: The directory of the program in the image.
+    func extract(
+        _ program: String, from image: String? = nil, in folder: String = "usr/local/bin", into directory: String,
+        tools: RequiredTools
+    ) async throws -> String? {
+        let file = "\(folder)/\(program)"
         let script = #"tar -xOf "$0" -- "$1" | gzip -dcf | tar -xOf - -- "$2" > "$3" && test -s "$3" && chmod 700 "$3""#
         let target = "\(directory)/\(program)"
-        for layer in (layers[program] ?? []).reversed() {
+        for layer in (layers[image ?? program] ?? []).reversed() {
             let command = Command("sh", ["-c", script, path, layer, file, target], timeout: .seconds(600))
             if try await tools.commands.run(command).isSuccess { return target }
         }

@@ -45,6 +45,7 @@ public struct KubernetesImageBuilder: Sendable {
         return try await writer.withTree { tree, scratch in
             writer.progress("copying \(programs.joined(separator: ", "))")
             for name in programs { try await tree.install("\(source)/\(name)", as: "/usr/bin/\(name)", mode: "755") }
+            try await completeRuntime(in: tree, from: archives, scratch: scratch)
             let named = try await complete(tree, from: source)
             try await tree.write("ID=_any\n", to: "/usr/lib/extension-release.d/extension-release.kubernetes")
             try await tree.write("\(named.pause)\n", to: "/usr/share/corbel/pause-image")
@@ -63,6 +64,30 @@ public struct KubernetesImageBuilder: Sendable {
             image.programSchema = try await survey(source, archives, scratch: scratch)?.text
             return image
         }
+    }
+
+    /// Checks the runtime of a distribution that needs its own, and takes it from the distribution's image by default.
+    private func completeRuntime(in tree: RootTree, from archives: [ContainerArchive], scratch: String) async throws {
+        if let image = recipe.runtimeImage {
+            guard let archive = archives.first(where: { $0.has(image) }) else {
+                throw EffectError(
+                    .invalid,
+                    "--images lacks the container image \(image), which hosts cannot get from the hub: add the "
+                        + "release's archive of core images, uncompressed")
+            }
+            for name in Self.runtime where try await !tree.hasProgram(name) {
+                guard
+                    let path = try await archive.extract(
+                        name, from: image, in: "bin", into: scratch, tools: writer.tools)
+                else { throw EffectError(.invalid, "\(archive.path): \(image) lacks bin/\(name): add it to --from") }
+                try await tree.install(path, as: "/usr/bin/\(name)", mode: "755")
+            }
+        }
+        guard recipe.needsRuntime, try await !tree.hasProgram("containerd") else { return }
+        throw EffectError(
+            .invalid,
+            "--from lacks \(Self.runtime.joined(separator: ", ")): add the versions that the release notes of "
+                + "\(recipe.versionProgram) name, since that of an OS is usually too old for it")
     }
 
     /// Returns what kubeadm, kubelet and the control plane accept; `nil` for other distributions.
