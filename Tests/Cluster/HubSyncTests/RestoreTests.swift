@@ -94,6 +94,15 @@ import Testing
         #expect(mutations.count == 3 && mutations.last?.target == reset.key)
     }
 
+    @Test("A restore pauses the rollouts that have not completed", arguments: [true, false])
+    func pausesRollouts(isCompleted: Bool) {
+        var rollout = FleetRollout(namespace: "site", name: "spring")
+        if isCompleted { rollout.phase = .completed }
+        let mutations = RestoredStore.mutations(in: snapshot([rollout]), backedUpAt: Self.time)
+        let paused = mutations.map { if case .update(let object) = $0 { FleetRollout(object).isPaused } else { false } }
+        #expect(paused == (isCompleted ? [] : [true]))
+    }
+
     @Test("A restored cluster shows no wait and no health of the backup, even before the reconcilers start")
     func hidesOutdatedStatus() {
         let old = cluster {

@@ -4,8 +4,8 @@ public import CorbelAPI
 
 /// The writes to a hub's store after a restore from a backup, before any reconciler starts.
 public enum RestoredStore {
-    /// Returns the writes that annotate the objects of which sites may have newer versions, and that withdraw Reset
-    /// tasks: a host that was reset after the backup may belong to another cluster by now.
+    /// Returns the writes that annotate the objects of which sites may have newer versions, that pause fleet
+    /// rollouts, and that withdraw Reset tasks: a host that was reset after the backup may be in another cluster now.
     ///
     /// - Parameter time: When the backup was made.
     public static func mutations(in snapshot: Snapshot, backedUpAt time: Timestamp) -> [Mutation] {
@@ -13,6 +13,12 @@ public enum RestoredStore {
         // Updates first: after an interruption, no cluster may be annotated unless its updates are.
         for update in snapshot.list(ClusterUpdate.self) { mark(update, time, &decision) }
         for cluster in snapshot.list(EdgeCluster.self) { mark(cluster, time, &decision) }
+        // A user may have paused or deleted a rollout after the backup, because its update is bad.
+        for rollout in snapshot.list(FleetRollout.self) where rollout.phase != .completed {
+            var paused = rollout
+            paused.isPaused = true
+            decision.update(paused, from: rollout)
+        }
         for host in snapshot.list(HostMachine.self) where host.task?.type == .reset {
             if host.label(WellKnown.clusterName) == nil {
                 // `PendingResets` issues the task again if the site still lists the host.

@@ -9,7 +9,7 @@ import ResourceStore
 struct RestoredObjects {
     private static let kinds: Set = [
         EdgeCluster.groupKind, ClusterUpdate.groupKind, HostMachine.groupKind, EdgeHost.groupKind,
-        EtcdSnapshot.groupKind,
+        EtcdSnapshot.groupKind, FleetRollout.groupKind,
     ]
 
     private let store: any ResourceStore
