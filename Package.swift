@@ -285,6 +285,7 @@ let package = Package(
                 "HostDisk", "HostStateMachine",
             ],
             resources: [
+                .embedInCode("Assets/agent-image"),
                 .embedInCode("Assets/agent-mode"), .embedInCode("Assets/agent-mode.conf"),
                 .embedInCode("Assets/corbel-boot.service"), .embedInCode("Assets/corbel-site.service"),
                 .embedInCode("Assets/corbel-chronyd.service"),
@@ -677,7 +678,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm",
                 "OCI", "RegistryClient", "HubSync", "Planning", "Revisions", "Audit", "HostRegistration", "corbel",
-                "TestKubernetes", "TestSupport", "Workers", "Packs", crypto, logging,
+                "HubStorage", "TestKubernetes", "TestSupport", "Workers", "Packs", crypto, logging,
             ]),
     ]
 )

@@ -1,4 +1,5 @@
 public import CorbelAPI
+public import OCI
 
 /// What an image file contains, and for which machines.
 public struct ImageHeader: Sendable, Hashable {
@@ -7,9 +8,26 @@ public struct ImageHeader: Sendable, Hashable {
         case system
         /// Kubernetes, as a system extension.
         case kubernetes
+        /// The program `corbel-agent`, which replaces that of the OS image.
+        case agent
 
         /// The kind as messages name it, with its article.
-        public var noun: String { self == .system ? "an OS image" : "a Kubernetes image" }
+        public var noun: String {
+            switch self {
+            case .system: "an OS image"
+            case .kubernetes: "a Kubernetes image"
+            case .agent: "an agent image"
+            }
+        }
+
+        /// The type of the artifact in a registry.
+        public var mediaType: MediaType {
+            switch self {
+            case .system: .systemImage
+            case .kubernetes: .kubernetesImage
+            case .agent: .agentImage
+            }
+        }
     }
 
     public var kind: Kind

@@ -13,8 +13,8 @@ public struct ImageManifest: Sendable, Hashable {
     /// The manifests of an index.
     public let manifests: [Descriptor]
 
-    /// Whether this is an OS image or a Kubernetes image, whose only layer is the file.
-    public var isImageFile: Bool { [.systemImage, .kubernetesImage].contains(descriptor.artifactType) }
+    /// Whether this is an OS image, a Kubernetes image or an agent image, whose only layer is the file.
+    public var isImageFile: Bool { [.systemImage, .kubernetesImage, .agentImage].contains(descriptor.artifactType) }
     /// The manifest that this one describes, as a signature does.
     public let subject: Descriptor?
 
@@ -41,13 +41,17 @@ public struct ImageManifest: Sendable, Hashable {
 
     /// Creates the manifest of an artifact.
     ///
+    /// - Parameter subject: The manifest that the artifact describes.
     /// - Throws: `badRequest` if it would be too large.
-    public init(artifactType: MediaType, configuration: Descriptor, layers: [Descriptor]) throws(StatusError) {
-        let json: JSONValue = [
+    public init(
+        artifactType: MediaType, configuration: Descriptor, layers: [Descriptor], subject: Descriptor? = nil
+    ) throws(StatusError) {
+        var json: JSONValue = [
             "schemaVersion": 2, "mediaType": .string(MediaType.imageManifest.description),
             "artifactType": .string(artifactType.description), "config": configuration.json,
             "layers": .array(layers.map(\.json)),
         ]
+        json["subject"] = subject?.json
         try self.init(bytes: json.encoded)
     }
 

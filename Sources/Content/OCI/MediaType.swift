@@ -22,6 +22,10 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
     public static let systemImage = MediaType("application/vnd.corbel.system.v1")
     /// A Kubernetes image. It is the type of the artifact and of its only layer, which hosts mount.
     public static let kubernetesImage = MediaType("application/vnd.corbel.kubernetes.v1")
+    /// An agent image. It is the type of the artifact and of its only layer, from which hosts take `corbel-agent`.
+    public static let agentImage = MediaType("application/vnd.corbel.agent.v1")
+    /// A software bill of materials. It is the type of the artifact and of its only layer.
+    public static let cycloneDX = MediaType("application/vnd.cyclonedx+json")
     /// A patch between two such images. It is the type of the artifact and of its layers.
     public static let imagePatch = MediaType("application/vnd.corbel.patch.v1")
     /// An installer. It is the type of the artifact and of its only layer, the ISO.

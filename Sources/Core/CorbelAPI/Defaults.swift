@@ -14,6 +14,8 @@ public enum Defaults {
     public static let drainTimeout = Duration.seconds(900)
     /// How long an updated host must be continuously healthy, and how long if it has booted a new OS image.
     public static let settlePeriod = Duration.seconds(10), trialPeriod = Duration.seconds(60)
+    /// How long a new agent may take to reach its cluster and the hub. The script `agent-image` enforces it.
+    public static let agentStartTimeout = Duration.seconds(180)
     /// How long an updated host may take to become healthy.
     public static let validateTimeout = Duration.seconds(600)
     /// The limit up to which problems outside the host extend ``validateTimeout``.

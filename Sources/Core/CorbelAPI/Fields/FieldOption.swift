@@ -40,6 +40,15 @@ public struct FieldOption: Sendable {
         }
     }
 
+    /// For a field that agents read, and that those of an earlier release do not know. It must have no default, or
+    /// every object would need the capability. Put it last: it extends the description.
+    static func needs(_ capability: AgentCapability) -> FieldOption {
+        FieldOption {
+            $0.schema.capability = capability
+            $0.schema.description += " Needs agents with the capability \(capability.rawValue)."
+        }
+    }
+
     // MARK: Values
 
     static func range(_ range: ClosedRange<Int>) -> FieldOption {

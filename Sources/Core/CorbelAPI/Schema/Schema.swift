@@ -46,6 +46,8 @@ public struct Schema: Sendable, Hashable {
     public var isNullable = false
     /// Whether the value may never change once it is set.
     public var isImmutable = false
+    /// What an agent needs in order to act on the value.
+    public var capability: AgentCapability?
 
     public init(_ type: ValueType, _ description: String = "") {
         self.type = type

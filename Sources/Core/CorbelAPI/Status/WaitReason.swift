@@ -252,6 +252,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case pivotLost = "PivotLost"
     /// The site has a later epoch than this hub, and ignores it.
     case hubOutdated = "HubOutdated"
+    /// The hub has sent a field that the agent of the site's leader does not know.
+    case agentOutdated = "AgentOutdated"
     /// The hub was restored from a backup, and the site has not reported since.
     case restored = "Restored"
     /// The cluster is moving from or to another hub, or has left this one.

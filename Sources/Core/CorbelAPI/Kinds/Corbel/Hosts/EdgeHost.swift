@@ -42,6 +42,12 @@ public struct EdgeHost: TypedResource, JSONView {
         private let conditions = FieldSchema.conditions
         public let address = Field<String?>("status.address", "The address of the host within its site.")
         public let agentVersion = Field<String?>("status.agentVersion", "The version of the agent.")
+        public let agentCapabilities = Field<[String]>(
+            "status.agentCapabilities", "What the agent can do that earlier ones cannot.", .count(0...200),
+            .each(.length(0...64)))
+        public let agentImage = Field<String?>(
+            "status.agentImage", "The digest of the agent image that runs. Absent for the agent of the OS image.",
+            .length(0...100))
         public let bootID = Field<String?>("status.bootID", "An ID that changes with every boot.")
         public let os = Field<BootedSystem>("status.os", "The booted operating system.", .extensible, .omitEmpty)
         public let slots = Field<SlotStatus?>("status.slots", "The OS slots.")
@@ -137,6 +143,11 @@ public struct EdgeHost: TypedResource, JSONView {
                 }
             }
         }
+    }
+
+    /// The agent that runs on the host; `nil` until it has reported.
+    public var agent: AgentRelease? {
+        self.agentVersion.map { AgentRelease(version: $0, capabilities: self.agentCapabilities) }
     }
 
     /// The state of a host.

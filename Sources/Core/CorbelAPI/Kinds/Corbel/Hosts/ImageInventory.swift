@@ -1,4 +1,4 @@
-/// The software that the builder has found in an OS image or a Kubernetes image. It is part of the image file, and
+/// The software that the builder has found in an image file. It is part of that file, and
 /// plans check it. An image from an earlier release of Corbel has an empty inventory.
 public struct ImageInventory: NestedObject {
     public final class Fields: Sendable {
@@ -12,6 +12,12 @@ public struct ImageInventory: NestedObject {
         public let containerd = Field<String?>("containerd", "The version of containerd.")
         public let etcd = Field<String?>("etcd", "The version of etcd that the image's kubeadm deploys by default.")
         public let etcdTools = Field<String?>("etcdTools", "The version of the program `etcd`, which restores use.")
+        public let agent = Field<AgentRelease?>("agent", "The agent in an OS image or an agent image.")
+        public let packageType = Field<String?>("packageType", "The format of the packages: `deb` or `rpm`.")
+        public let distribution = Field<String?>("distribution", "The Linux distribution, such as `debian-12`.")
+        public let sourcePackages = Field<[String: String]>(
+            "sourcePackages", "The name and the version of a package's source, if one differs from its own.",
+            .omitEmpty)
     }
 
     public static let fields = Fields()

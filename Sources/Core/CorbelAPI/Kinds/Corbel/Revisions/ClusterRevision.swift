@@ -21,6 +21,12 @@ public struct ClusterRevision: TypedResource, JSONView {
             "The resolved value of `options.kubernetes.uri`. Absent if the operating system contains Kubernetes.")
         public let arm64KubernetesImage = Field<String?>(
             "spec.arm64KubernetesImage", "The resolved value of `options.kubernetes.arm64Uri`, for ARM64 hosts.")
+        public let agentImage = Field<String?>(
+            "spec.agentImage", "The resolved value of `options.agent.uri`. Absent for the agent of the OS image.",
+            .needs(.agentImages))
+        public let arm64AgentImage = Field<String?>(
+            "spec.arm64AgentImage", "The resolved value of `options.agent.arm64Uri`, for ARM64 hosts.",
+            .needs(.agentImages))
         private let os = FieldSchema("spec.os", "The operating system.", .required)
         public let osPack = Field<String>("spec.os.pack", "The name of the OS pack.", .required)
         public let osVersion = Field<String>("spec.os.version", "The version of the OS pack.", .required)
@@ -90,10 +96,17 @@ public struct ClusterRevision: TypedResource, JSONView {
     /// The Kubernetes images of all architectures.
     public var kubernetesImages: [String] { [self.kubernetesImage, self.arm64KubernetesImage].compactMap { $0 } }
 
+    /// The agent images of all architectures.
+    public var agentImages: [String] { [self.agentImage, self.arm64AgentImage].compactMap { $0 } }
+
+    /// The OS images, Kubernetes images and agent images of all architectures.
+    public var imageFiles: [String] { systemImages + kubernetesImages + agentImages }
+
     /// The architectures that the revision has all images for. An image that is named for both is one for ARM64.
     public var architectures: [Architecture] {
         var pairs: [(image: String, arm64: String?)] = isAgentMode ? [] : [(self.osImage, self.arm64OSImage)]
         if let image = self.kubernetesImage { pairs.append((image, self.arm64KubernetesImage)) }
+        if let image = self.agentImage { pairs.append((image, self.arm64AgentImage)) }
         return Architecture.allCases.filter { architecture in
             pairs.allSatisfy { architecture == .arm64 ? $0.arm64 != nil : $0.arm64 != $0.image }
         }

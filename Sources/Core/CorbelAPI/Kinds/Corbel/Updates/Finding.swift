@@ -66,6 +66,12 @@ public struct Finding: NestedObject {
         case imageMissing = "ImageMissing"
         /// The same for the Kubernetes image.
         case kubernetesImageMissing = "KubernetesImageMissing"
+        /// The same for the agent image.
+        case agentImageMissing = "AgentImageMissing"
+        /// An agent lacks a capability that a field needs.
+        case agentCapabilityMissing = "AgentCapabilityMissing"
+        /// The hub does not support the version of an agent, or an agent image is older than the OS image's agent.
+        case agentVersionSkew = "AgentVersionSkew"
         /// The OS image is quarantined in the project.
         case imageQuarantined = "ImageQuarantined"
         /// The profile does not suit a host's architecture, or the way in which its agent is installed.

@@ -6,6 +6,8 @@ public enum Impact: String, CaseIterable, Comparable, FieldValue {
     case configReload = "ConfigReload"
     /// Pods restart, as the strategies of their workloads allow.
     case workloadRollout = "WorkloadRollout"
+    /// Corbel's agent is replaced, host by host. A host's connections to the API server break for a moment.
+    case agentRestart = "AgentRestart"
     /// Components of Kubernetes restart, host by host.
     case serviceRestart = "ServiceRestart"
     /// Hosts are drained and Kubernetes is upgraded, host by host.
@@ -19,7 +21,7 @@ public enum Impact: String, CaseIterable, Comparable, FieldValue {
     public var touchesHosts: Bool { self != .noOp && self != .workloadRollout }
 
     /// Whether hosts are unavailable for a while.
-    public var interruptsHosts: Bool { self >= .serviceRestart }
+    public var interruptsHosts: Bool { self >= .agentRestart }
 
     private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 

@@ -11,9 +11,14 @@ public struct HostState: NestedObject {
         public let kubernetesImage = Field<String?>(
             "kubernetesImage",
             "The Kubernetes image: a reference with a digest. Absent if the operating system contains Kubernetes.")
+        public let agentImage = Field<String?>(
+            "agentImage", "The agent image: a reference with a digest. Absent for the agent of the OS image.",
+            .needs(.agentImages))
         public let arm64OSImage = Field<String?>("arm64OSImage", "What an ARM64 host takes as `osImage`.")
         public let arm64KubernetesImage = Field<String?>(
             "arm64KubernetesImage", "What an ARM64 host takes as `kubernetesImage`.")
+        public let arm64AgentImage = Field<String?>(
+            "arm64AgentImage", "What an ARM64 host takes as `agentImage`.", .needs(.agentImages))
     }
 
     public static let fields = Fields()
@@ -36,6 +41,9 @@ public struct HostState: NestedObject {
     /// The digest of the Kubernetes image; `nil` without one.
     public var kubernetesDigest: String? { self.kubernetesImage.flatMap { ImageDigest.of(reference: $0) } }
 
+    /// The digest of the agent image; `nil` without one.
+    public var agentDigest: String? { self.agentImage.flatMap { ImageDigest.of(reference: $0) } }
+
     /// Returns the state with the images of one architecture. All hosts get the same target, and select their own.
     public func on(_ architecture: Architecture) -> HostState {
         guard architecture == .arm64 else { return self }
@@ -45,6 +53,7 @@ public struct HostState: NestedObject {
             state.osDigest = ImageDigest.of(reference: image) ?? ""
         }
         if let image = self.arm64KubernetesImage { state.kubernetesImage = image }
+        if let image = self.arm64AgentImage { state.agentImage = image }
         return state
     }
 

@@ -53,6 +53,8 @@ public struct HostTask: JSONView, FieldValue {
         case bootstrap = "Bootstrap"
         /// Apply settings that need no restart (impact `ConfigReload`, `NoOp`).
         case reloadConfiguration = "ReloadConfiguration"
+        /// Apply settings and replace the agent. Other tasks do so too if their target has another one.
+        case updateAgent = "UpdateAgent"
         /// Apply settings and restart the services that read them.
         case restartServices = "RestartServices"
         /// Upgrade Kubernetes in place.

@@ -16,7 +16,7 @@ extension HostTaskStatus {
 
         /// A required field of the task is missing or invalid.
         case invalidTask = "InvalidTask"
-        /// The agent is older than the task's type.
+        /// The agent is older than the task's type, or than one of its fields.
         case unknownTask = "UnknownTask"
         /// The host has already seen a task from a newer leader.
         case staleFencingToken = "StaleFencingToken"
@@ -53,6 +53,8 @@ extension HostTaskStatus {
         case healthUnknown = "HealthUnknown"
         /// A step of a stage has failed that is not optional.
         case stageFailed = "StageFailed"
+        /// The new agent has not started, or has not reached its cluster and the hub.
+        case agentFailed = "AgentFailed"
         /// The host has refused new site properties, or has undone them after their trial.
         case sitePropertiesFailed = "SitePropertiesFailed"
         /// The host is unhealthy after the rollback too.
