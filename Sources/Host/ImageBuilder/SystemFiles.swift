@@ -28,6 +28,7 @@ enum SystemFiles {
         SystemFile("/usr/lib/corbel/stages", PackageResources.stages, mode: 0o755),
         SystemFile("/usr/lib/corbel/persistent-paths", PackageResources.persistent_paths, mode: 0o755),
         SystemFile("/usr/lib/corbel/restart-if-stuck", PackageResources.restart_if_stuck, mode: 0o755),
+        SystemFile("/usr/lib/corbel/agent-image", PackageResources.agent_image, mode: 0o755),
         SystemFile("/usr/lib/corbel/kubernetes-image", PackageResources.kubernetes_image, mode: 0o755),
         SystemFile("/usr/lib/corbel/import-images", PackageResources.import_images, mode: 0o755),
         SystemFile("/usr/lib/systemd/system/corbel-agent.service", PackageResources.corbel_agent_service),
