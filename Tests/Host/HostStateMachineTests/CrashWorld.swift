@@ -63,6 +63,8 @@ struct CrashWorld {
     var joinsAfterReboot = false
     /// The digest of the Kubernetes image that each slot names.
     var kubernetesImages: [Slot: String] = [:]
+    /// What the program `agent-image` keeps, and how the agents of agent images behave.
+    var agents = AgentLauncher()
     /// The action after which the power is cut and the journal is lost.
     var losesJournalAfter: Int?
 
@@ -138,11 +140,13 @@ struct CrashWorld {
         var configuration = HostStateMachine.Configuration()
         configuration.checkpointInterval = .seconds(15)
         stateMachine = HostStateMachine(configuration: configuration)
-        let facts = HostFacts(
+        var facts = HostFacts(
             booted: booted, bootID: "boot-\(boots)", slots: slots, bootBlocks: blocks, journal: journal,
             hasDatastoreMember: hasDatastoreMember && performed.suffix(2) != ["resetHost", "reboot"])
+        facts.agent = agents.start(in: booted)
+        wake = nil
         queue = stateMachine.handle(.started(facts), at: moment)
-        feed(.specChanged(spec))
+        if agents.isConnected { feed(.specChanged(spec)) }
         if let standaloneTask { feed(.standaloneSpecChanged(HostSpec(task: standaloneTask))) }
     }
 
@@ -172,6 +176,7 @@ struct CrashWorld {
 
     private mutating func pass() {
         uptime += .seconds(5)
+        if agents.endsAgent(after: .seconds(5)) { return startAgent() }
         if behaviour == .crashes, uptime >= .seconds(30) {
             boot()
             return
@@ -241,6 +246,7 @@ struct CrashWorld {
         perform(action.operation, isTorn: cut?.kind == .during)
         if losesJournalAfter == actions { journal = Array("no journal".utf8) }
         if cut != nil || losesJournalAfter == actions { return boot() }
+        if case .agent(let step) = action.operation, step.restartsAgent { return startAgent() }
         if case .renewCertificates = action.operation {
             return feed(.finished(action.id, HostResult(certificates: certificateCheck)))
         }
@@ -269,6 +275,9 @@ struct CrashWorld {
         case .setBootVariables(let write): setBootVariables(write, isTorn: isTorn)
         case .commit(let write): commit(write, isTorn: isTorn)
         case .writeSlot(let spare, let digest, let version): writeSlot(spare.slot, digest, version, isTorn: isTorn)
+        case .agent(let step):
+            performed.append(operation.summary)
+            if !isTorn { agents.apply(step, in: booted) }
         case .confirmQuorum: break
         case .runStages(let occasion, _): stages.append("\(occasion) in \(slots[booted.other]?.version ?? "nothing")")
         case .applyConfiguration(let state, let occasion):
@@ -351,6 +360,7 @@ extension HostAction.Operation {
         case .downloadKubernetes: "downloadKubernetes"
         case .prepareKubernetes: "prepareKubernetes"
         case .selectKubernetes(_, let slot): "selectKubernetes \(slot.rawValue)"
+        case .agent(let step): "agent " + "\(step)".prefix { $0 != "(" }
         case .setBootVariables: "bootVariables"
         case .commit: "commit"
         case .reboot: "reboot"

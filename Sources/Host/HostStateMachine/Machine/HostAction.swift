@@ -52,6 +52,7 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         case prepareKubernetes(digest: String, version: String)
         /// Names the Kubernetes image that a slot activates when it boots.
         case selectKubernetes(digest: String, for: Slot)
+        case agent(AgentOperation)
         /// Runs the state's stages for an occasion. After the writing, also makes them those of the spare slot.
         case runStages(SlotOccasion, of: HostState)
         case setBootVariables(BootWrite)

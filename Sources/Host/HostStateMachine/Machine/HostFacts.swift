@@ -13,6 +13,7 @@ public struct HostFacts: Sendable, Hashable {
     public var hasDatastoreMember: Bool
     /// How the previous boot ended. It counts only if the boot loader has fallen back from a trial.
     public var failedBoot = FailedBoot.neverStarted
+    public var agent = AgentFacts()
 
     public init(
         booted: Slot, bootID: String, slots: HostSlots, bootBlocks: BootBlocks, journal: [UInt8]?,

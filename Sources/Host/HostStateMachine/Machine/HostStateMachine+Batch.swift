@@ -8,6 +8,8 @@ extension HostStateMachine {
         /// The effect of the current step.
         case step
         case commit
+        /// A step of the trial of an agent.
+        case agent
         /// A write of boot variables outside any step: repairing a copy, or restoring the tries of a slot on trial.
         case bootVariables
         /// Restoring the tries of a good slot. This does not affect the retries of the current step.

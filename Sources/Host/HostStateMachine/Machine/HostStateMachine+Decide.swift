@@ -8,6 +8,8 @@ extension HostStateMachine {
             return Effects(purpose: .bootVariables, operations: writing(variables))
         }
         if let variables = restoredTries() { return Effects(purpose: .tries, operations: writing(variables)) }
+        // The task of this trial has ended without a rollback, or is missing from the journal.
+        if record.current == nil, world?.agent.trial != nil { return Effects(.revert) }
         if !isConfigured, !isConfigurationPostponed {
             if let state = configurationAtStart {
                 let occasion: ConfigurationOccasion = isRepairing ? .repair : .start
@@ -28,8 +30,7 @@ extension HostStateMachine {
     private mutating func effects(of progress: TaskProgress) -> Effects? {
         switch progress.step {
         case .prepared:
-            // Without the hub, a standalone task could not be validated.
-            guard progress.task.gate == .proceed, reachesHub || !progress.task.isStandalone else { return nil }
+            guard progress.task.gate == .proceed, reachesHub || !progress.needsHubToStart else { return nil }
             isUnchangedSinceGate = true
             advance()
             return nil
@@ -38,6 +39,8 @@ extension HostStateMachine {
             // The HostMachine may be gone, though.
             if spec != nil || moment.uptime >= configuration.stableUptime { advance() }
             return nil
+        case .switchingAgent: return effectsOfSwitchingAgent(progress)
+        case .returningAgent: return effectsOfReturningAgent()
         case .validating: return effectsOfValidation(progress)
         case .returning: return effectsOfReturning(progress)
         case .settling
@@ -53,9 +56,9 @@ extension HostStateMachine {
 
     private mutating func operations(of progress: TaskProgress) -> [HostAction.Operation] {
         switch progress.step {
-        case .downloading: downloadKubernetes(progress) + download(progress)
+        case .downloading: downloadAgent(progress) + downloadKubernetes(progress) + download(progress)
         case .writing: write(progress)
-        case .importing: importImages(progress) + slotStages(of: progress, isWritten: true)
+        case .importing: selectAgent(progress) + importImages(progress) + slotStages(of: progress, isWritten: true)
         case .snapshotting: snapshot(before: progress.task)
         case .rebooting: selectKubernetes(progress) + reboot(into: progress.newSlot)
         case .rebootingBack: quorumCheck + [.reboot]
@@ -73,7 +76,7 @@ extension HostStateMachine {
         case .configuringBack: configure(progress.previous, by: progress.task)
         case .restarting, .restartingBack: [.restartServices(progress.task.parameters.services)]
         case .undoing: undo(progress)
-        case .prepared, .validating, .returning, .settling: []
+        case .prepared, .switchingAgent, .validating, .returningAgent, .returning, .settling: []
         }
     }
 
@@ -252,11 +255,13 @@ extension HostStateMachine {
         case .applying where progress.newSlot == world?.booted: return nil
         // The previous configuration would undo an upgrade that has started.
         case .applying where progress.isUpgradingFromNewSlot || progress.isUpgradingFromNewImage: return nil
-        case .downloading, .writing, .importing, .prepared, .snapshotting, .applying: return running(progress.previous)
+        case .downloading, .writing, .importing, .prepared, .switchingAgent, .snapshotting, .applying:
+            return running(progress.previous)
         case .restarting, .validating:
             return progress.isReconstructed || progress.task.isStandalone ? nil : progress.task.target
         case .restartingBack, .settling: return running(progress.previous)
-        case .rebooting, .configuring, .undoing, .configuringBack, .rebootingBack, .returning: return nil
+        case .rebooting, .configuring, .undoing, .configuringBack, .rebootingBack, .returningAgent, .returning:
+            return nil
         }
     }
 

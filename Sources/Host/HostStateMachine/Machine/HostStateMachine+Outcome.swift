@@ -4,7 +4,7 @@ import CorbelAPI
 extension HostStateMachine {
     mutating func finished(_ id: HostAction.ID, _ result: HostResult) {
         guard let batch, let action = batch.actions.first(where: { $0.id == id }) else { return }
-        if batch.purpose == .step, !action.isJournal, record.current?.step != .snapshotting {
+        if batch.purpose == .step || batch.purpose == .agent, !action.isJournal, record.current?.step != .snapshotting {
             isUnchangedSinceGate = false
         }
         switch action.operation {
@@ -21,6 +21,7 @@ extension HostStateMachine {
         case .setBootVariables(let write), .commit(let write):
             world?.blocks.apply(write)
             world?.variables = write.variables
+        case .agent(let operation): world?.agent.apply(operation)
         case .resetHost, .resetHostForRestore: world?.hasDatastoreMember = false
         default: break
         }
@@ -29,12 +30,13 @@ extension HostStateMachine {
         self.batch = nil
         percent = nil
         succeeded(batch.purpose, result)
+        if case .agent(let operation) = action.operation, operation.restartsAgent { awaitShutdown() }
     }
 
     private mutating func succeeded(_ purpose: Purpose, _ result: HostResult) {
         if ![.record, .certificates, .tries].contains(purpose) { retry = Retry() }
         switch purpose {
-        case .record, .bootVariables, .tries: break
+        case .record, .bootVariables, .tries, .agent: break
         case .certificates: renewed()
         case .configuration: (isConfigured, configurationPostponedUntil) = (true, nil)
         case .commit: if let progress = record.current { complete(progress) }
@@ -61,7 +63,7 @@ extension HostStateMachine {
         }
     }
 
-    /// Delays a second reboot request until `shutdownTimeout` has passed.
+    /// Delays a second request for a reboot or for a restart of the agent until `shutdownTimeout` has passed.
     private mutating func awaitShutdown() { retry.until = moment.uptime + configuration.shutdownTimeout }
 
     mutating func failed(_ id: HostAction.ID, _ failure: HostFailure) {
@@ -92,6 +94,8 @@ extension HostStateMachine {
         case .step: stepFailed(failure, of: action)
         case .commit where isExhausted:
             rollBack(.host, .commitFailed, "cannot commit the slot: \(failure.message)")
+        case .agent where isExhausted && record.current?.step == .switchingAgent:
+            rollBack(.host, .agentFailed, failure.message)
         case .configuration where failure.kind == .stageFailed:
             // The stage runs last, so everything else is rendered.
             succeeded(.configuration, HostResult())
@@ -105,7 +109,7 @@ extension HostStateMachine {
             retry = Retry()
             // A step that needs the boot variables fails on its own, so other tasks need not wait.
             hasFailedBootVariables = true
-        case .commit, .configuration, .record, .bootVariables, .certificates, .tries:
+        case .commit, .agent, .configuration, .record, .bootVariables, .certificates, .tries:
             backOff(attempt: retry.attempts)
         }
     }
@@ -217,6 +221,7 @@ extension HostStateMachine {
         if step == .rebooting {
             next.awaitsHub = next.newSlot != nil && (reachesHub || next.task.parameters.isFallback)
         }
+        if step == .switchingAgent { next.awaitsHub = reachesHub }
         if step == .validating || step == .settling { health = HealthTracker() }
         set(next)
     }

@@ -105,12 +105,16 @@ extension HostStateMachine {
     /// it names neither the host nor the phase.
     private func activity(of progress: TaskProgress) -> String {
         switch progress.step {
-        case .downloading where !progress.changesKubernetesImage: "fetching the OS image"
-        case .downloading: "fetching the \(progress.newSlot == nil ? "Kubernetes image" : "Kubernetes and OS images")"
+        case .downloading: "fetching the \(progress.downloads)"
         case .writing: "copying the OS image to the spare slot"
         case .importing where progress.task.type == .bootstrap: "preparing the new OS image"
         case .importing: "importing container images"
-        case .prepared: progress.task.isStandalone ? "waiting for the hub" : "waiting for its turn"
+        case .prepared where progress.task.isStandalone: "waiting for the hub"
+        case .prepared where progress.needsHubToStart && progress.task.gate == .proceed && !reachesHub:
+            "waiting for the hub, since the new agent has to prove that it reaches the hub"
+        case .prepared: "waiting for its turn"
+        case .switchingAgent: "starting the new agent"
+        case .returningAgent: "returning to the previous agent"
         case .snapshotting: "saving a datastore snapshot before the upgrade"
         case .applying: progress.task.activity
         case .rebooting where progress.task.type == .reset: "rebooting to remove the pod network"
@@ -146,13 +150,23 @@ extension HostTask {
         switch self.type {
         case .bootstrap: "installing Kubernetes"
         case .upgradeKubernetes, .reboot, .repave: "upgrading Kubernetes to \(self.target?.kubernetesVersion ?? "")"
-        case .reloadConfiguration, .restartServices: "updating the configuration"
+        case .reloadConfiguration, .updateAgent, .restartServices: "updating the configuration"
         case .removeDatastoreMember: "removing a datastore member"
         case .moveDatastoreLeader: "transferring the datastore's leadership"
         case .snapshotDatastore: "saving a datastore snapshot"
         case .renewCertificates: "renewing certificates"
         case .reset: "removing Kubernetes"
         }
+    }
+}
+
+extension TaskProgress {
+    /// What the step `downloading` fetches, such as `Kubernetes and OS images`.
+    fileprivate var downloads: String {
+        let all = [("agent", downloadsAgent), ("Kubernetes", changesKubernetesImage), ("OS", newSlot != nil)]
+        let names = all.filter(\.1).map(\.0)
+        guard names.count > 1, let last = names.last else { return "\(names.first ?? "OS") image" }
+        return "\(names.dropLast().joined(separator: ", ")) and \(last) images"
     }
 }
 
@@ -163,6 +177,7 @@ extension TaskProgress.Step {
         case .writing, .importing: .writing
         case .prepared: .prepared
         case .snapshotting, .applying, .configuring, .restarting, .undoing, .configuringBack, .restartingBack: .applying
+        case .switchingAgent, .returningAgent: .applying
         case .rebooting, .rebootingBack, .returning: .rebooting
         case .validating, .settling: .validating
         }

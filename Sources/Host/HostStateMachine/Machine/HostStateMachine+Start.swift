@@ -25,7 +25,7 @@ extension HostStateMachine {
         readJournal(facts)
         world = World(
             booted: facts.booted, bootID: facts.bootID, slots: facts.slots, blocks: facts.bootBlocks,
-            variables: bootVariables(facts), hasDatastoreMember: facts.hasDatastoreMember)
+            variables: bootVariables(facts), hasDatastoreMember: facts.hasDatastoreMember, agent: facts.agent)
         batch = nil
         retry = Retry()
         health = HealthTracker()
@@ -39,6 +39,7 @@ extension HostStateMachine {
         // The journal may have been lost, so keep the running state that the HostMachine's status has.
         reportAtStart?.running = nil
         if let progress = record.current { resume(progress) }
+        if let progress = record.current { checkAgent(for: progress) }
         if record.current == nil { resumeWithoutTask() }
     }
 
@@ -116,6 +117,7 @@ extension HostStateMachine {
         {
             return complete(progress)
         }
+        if hasCommittedAgent(progress) { return complete(progress) }
         guard progress.task.type != .reset else { return }
         let isNewBoot = progress.bootID != world?.bootID
         if isNewBoot, progress.step == .rebooting || progress.step == .rebootingBack { advance() }
@@ -163,6 +165,7 @@ extension HostStateMachine {
             if !holdsImage(progress) { enter(.downloading, progress) }
         case .rebooting: resumeRebooting(progress, newSlot, world)
         case .undoing, .returning, .settling, .configuringBack, .restartingBack, .rebootingBack: return
+        case .switchingAgent, .returningAgent: return
         case .applying, .configuring, .restarting, .validating:
             let agentDecided = variables.first != newSlot && !variables[newSlot].isFailed
             if agentDecided {

@@ -136,6 +136,9 @@ extension HostStateMachine {
     mutating func accept(_ task: HostTask) {
         guard let world else { return }
         if let problem = problem(with: task) { return refuse(task, .invalidTask, problem) }
+        if let field = unknownField(of: task, in: world) {
+            return refuse(task, .unknownTask, Self.unsupported(field))
+        }
         if createsSecondCluster(task) {
             return refuse(
                 task, .clusterAlreadyInitialized,
@@ -168,7 +171,8 @@ extension HostStateMachine {
         // A slot that has failed, or that the boot loader fell back from, is written again, even with the same image.
         let hasFailed = progress.newSlot.map { world.variables[$0].isFailed } ?? false
         if changesSlot, !holdsImage(progress) || hasFailed || world.hasFallenBack { progress.step = .downloading }
-        if progress.changesKubernetesImage { progress.step = .downloading }
+        progress.changesAgent = changesAgent(task, in: world)
+        if progress.changesKubernetesImage || progress.downloadsAgent { progress.step = .downloading }
         enter(progress.step, progress)
     }
 
@@ -229,6 +233,9 @@ extension HostStateMachine {
         if let image = task.target?.kubernetesImage, task.target?.kubernetesDigest == nil {
             return "spec.task.target.kubernetesImage: \"\(image)\" does not end in `@sha256:` and 64 hexadecimal digits"
         }
+        if let image = task.target?.agentImage, task.target?.agentDigest == nil {
+            return "spec.task.target.agentImage: \"\(image)\" does not end in `@sha256:` and 64 hexadecimal digits"
+        }
         return switch task.type {
         case .removeDatastoreMember: missing("parameters.member", task.parameters.member)
         case .snapshotDatastore: missing("parameters.snapshot", task.parameters.snapshot)
@@ -246,7 +253,8 @@ extension HostStateMachine {
                 ? "spec.task.type: there are no Kubernetes certificates to renew" : nil
         case .reloadConfiguration where task.isStandalone:
             task.parameters.site == nil ? missing("parameters.site", nil) : nil
-        case .reloadConfiguration, .restartServices, .reboot: missing("target.revision", task.target?.revision)
+        case .reloadConfiguration, .updateAgent, .restartServices, .reboot:
+            missing("target.revision", task.target?.revision)
         }
     }
 
@@ -274,8 +282,8 @@ extension TaskProgress {
     /// retried automatically.
     var blamesImage: Bool {
         if task.type == .bootstrap, reason == .commandFailed { return false }
-        // The user corrects the stage or the properties, and keeps the image.
-        if reason == .stageFailed || reason == .sitePropertiesFailed { return false }
+        // The user corrects the stage, the properties or the agent image, and keeps the OS image.
+        if reason == .stageFailed || reason == .sitePropertiesFailed || reason == .agentFailed { return false }
         let diskFailures: [HostTaskStatus.Reason?] = [
             .noSpace, .bootLoaderCannotWrite,
             .bootVariablesNotWritable,

@@ -112,6 +112,7 @@ extension HostStateMachine {
 
     mutating func effectsOfValidation(_ progress: TaskProgress) -> Effects? {
         guard health.isHealthy(for: requiredHealthyTime) else { return nil }
+        if world?.agent.trial != nil { return Effects(.commit) }
         guard let world, world.isOnTrial || wantsFallback(progress, in: world) else {
             complete(progress)
             return nil

@@ -11,6 +11,7 @@ public import CorbelAPI
 ///     writing         | runStages, close the slot, writeSlot    | next                 | Failed
 ///     importing       | prepareKubernetes/prepareSlot, runStages| prepared             | Failed
 ///     prepared        | none: waits for the gate                | next in sequence    |
+///     switchingAgent  | see `HostStateMachine+Agent.swift`      | next                 | rollback
 ///     snapshotting    | snapshotDatastore                       | next                 | Failed
 ///     applying        | the procedure or task of the type       | next                 | rollback
 ///     rebooting       | selectKubernetes,                       |                      | retried forever
@@ -21,6 +22,7 @@ public import CorbelAPI
 ///     configuring     | applyConfiguration(target)              | next                 | rollback
 ///     restarting      | restartServices                         | next                 | rollback
 ///     validating      | none, then commit (new slot only)       | Done                 | rollback, see below
+///     returningAgent  | the previous agent starts               | next                 | retried forever
 ///     undoing         | undoUpgrade, or resetHost               | next                 | Failed; on trial: next
 ///     configuringBack | applyConfiguration(previous)            | next                 | Failed
 ///     restartingBack  | restartServices                         | next                 | Failed
@@ -144,6 +146,7 @@ public struct HostStateMachine: Sendable {
         var blocks: BootBlocks
         var variables: BootVariables
         var hasDatastoreMember: Bool
+        var agent: AgentFacts
 
         /// Whether the committed slot did not start, so that the boot loader fell back to this one, which is good too.
         var hasFallenBack: Bool { booted != variables.committed && variables[booted].isSuccessful }
@@ -155,7 +158,7 @@ public struct HostStateMachine: Sendable {
     /// How long the host must be healthy in the booted slot.
     var requiredHealthyTime: Duration {
         // A repair gives the API server time to start, before the hub turns to the next host.
-        let isUnproven = world?.isOnTrial == true || isRepairing && outage != nil
+        let isUnproven = world?.isOnTrial == true || world?.agent.trial != nil || isRepairing && outage != nil
         return isUnproven ? configuration.trialPeriod : configuration.settlePeriod
     }
 

@@ -20,6 +20,7 @@ import CorbelAPI
 ///                             | configuring rebooting validating    | rebootingBack settling
 ///     RestartServices         | prepared configuring restarting     | configuringBack restartingBack
 ///                             | validating                          | settling
+///     UpdateAgent             | prepared configuring validating     | configuringBack settling
 ///     ReloadConfiguration     | prepared configuring validating     | configuringBack settling
 ///       standalone            | prepared configuring                |
 ///     RenewCertificates       | prepared applying validating        |
@@ -29,6 +30,9 @@ import CorbelAPI
 /// Any task whose target has another Kubernetes image starts with `downloading` and, unless it is a `Bootstrap`,
 /// `importing`. `configuring` activates that image, and `undoing` or `configuringBack` the previous one. A repave whose
 /// system is booted then also takes `applying` and `undoing` if the version changes.
+///
+/// Any task whose target has another agent downloads that too. Without a new slot, `switchingAgent` follows `prepared`,
+/// and the rollback starts with `returningAgent`.
 ///
 /// If the `applying` of a `Bootstrap` finds stages that only a boot can run, `rebooting` follows, and then `applying`
 /// again.
@@ -53,10 +57,13 @@ struct StepSequence {
     }
 
     var forward: [TaskProgress.Step] {
-        guard progress.newSlot != nil || progress.changesKubernetesImage else { return [.prepared] + forwardAfterGate }
+        let gate: [TaskProgress.Step] = progress.switchesAgent ? [.prepared, .switchingAgent] : [.prepared]
+        guard progress.newSlot != nil || progress.changesKubernetesImage else {
+            return (progress.downloadsAgent ? [.downloading] : []) + gate + forwardAfterGate
+        }
         let writing: [TaskProgress.Step] = progress.newSlot == nil ? [] : [.writing]
         let importing: [TaskProgress.Step] = progress.task.type == .bootstrap && writing.isEmpty ? [] : [.importing]
-        return [.downloading] + writing + importing + [.prepared] + forwardAfterGate
+        return [.downloading] + writing + importing + gate + forwardAfterGate
     }
 
     private var forwardAfterGate: [TaskProgress.Step] {
@@ -73,6 +80,7 @@ struct StepSequence {
         case .restartServices: return [.configuring, .restarting, .validating]
         // The trial of site properties validates and undoes them itself.
         case .reloadConfiguration: return progress.task.isStandalone ? [.configuring] : [.configuring, .validating]
+        case .updateAgent: return [.configuring, .validating]
         case .renewCertificates: return [.applying, .validating]
         // Only a reboot removes the links, rules and BPF programs of every pod network. A restore keeps its network.
         case .reset where progress.wasBootstrapped && progress.task.parameters.restore == nil:
@@ -84,6 +92,12 @@ struct StepSequence {
     /// The complete rollback of the task. It may undo changes that were never made, since every step leads to the
     /// previous state.
     var back: [TaskProgress.Step] {
+        guard progress.switchesAgent else { return backWithoutAgent }
+        // An agent that has failed to start has changed nothing else.
+        return [.returningAgent] + (progress.reason == .agentFailed ? settling : backWithoutAgent)
+    }
+
+    private var backWithoutAgent: [TaskProgress.Step] {
         switch progress.task.type {
         // Both slots share the Kubernetes configuration. The old kubelet returns first, since a kubelet may be older
         // than the control plane, but not newer.
@@ -97,6 +111,7 @@ struct StepSequence {
         case .reboot where progress.reason == .sitePropertiesFailed: undoing + configuringBack + settling
         case .reboot: undoing + configuringBack + [.rebootingBack] + settling
         case .restartServices: configuringBack + [.restartingBack] + settling
+        case .updateAgent: configuringBack + settling
         case .reloadConfiguration: progress.task.isStandalone ? [] : configuringBack + settling
         case .renewCertificates, .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore, .reset: []
         }

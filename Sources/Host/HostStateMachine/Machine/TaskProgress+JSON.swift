@@ -11,6 +11,7 @@ extension TaskProgress {
         json["previous"] = previous?.json
         json["newSlot"] = newSlot.map { .string($0.rawValue) }
         json["clock"] = clock?.json
+        json["changesAgent"] = changesAgent ? .bool(true) : nil
         json["awaitsHub"] = awaitsHub ? .bool(true) : nil
         json["cause"] = cause.map { .string($0.rawValue) }
         json["result"] = result?.json
@@ -28,6 +29,7 @@ extension TaskProgress {
         since = json["since"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
         boots = json["boots"]?.intValue ?? 0
         clock = json["clock"].flatMap(ValidationClock.init(json:))
+        changesAgent = json["changesAgent"]?.boolValue ?? false
         awaitsHub = json["awaitsHub"]?.boolValue ?? false
         cause = json["cause"]?.stringValue.flatMap(HostTaskStatus.Cause.init)
         reason = json["reason"].flatMap(HostTaskStatus.Reason.decodeField)

@@ -11,9 +11,9 @@ public struct TaskProgress: Sendable, Hashable {
         /// Waits for the gate. Earlier steps disrupt nothing and can be abandoned; once past the gate, a task runs to
         /// its end.
         case prepared
-        case snapshotting, applying, rebooting, configuring, restarting, validating
+        case switchingAgent, snapshotting, applying, rebooting, configuring, restarting, validating
         // The rollback.
-        case undoing, configuringBack, restartingBack, rebootingBack
+        case returningAgent, undoing, configuringBack, restartingBack, rebootingBack
         /// Returns to the committed slot.
         case returning
         /// Waits until the host is healthy in its previous state.
@@ -21,7 +21,8 @@ public struct TaskProgress: Sendable, Hashable {
 
         public var isRollingBack: Bool {
             switch self {
-            case .undoing, .configuringBack, .restartingBack, .rebootingBack, .returning, .settling: true
+            case .returningAgent, .undoing, .configuringBack, .restartingBack, .rebootingBack, .returning, .settling:
+                true
             default: false
             }
         }
@@ -51,7 +52,9 @@ public struct TaskProgress: Sendable, Hashable {
     /// How many times in a row the new slot has been started without staying up.
     public var boots: Int
     public var clock: ValidationClock?
-    /// Whether the previous OS image reached the hub just before the reboot, and the new one has not reached it yet.
+    /// Whether the target has another agent than the one that accepted the task.
+    public var changesAgent = false
+    /// Whether the previous OS image or agent reached the hub just before it ended, and the new one has not yet.
     public var awaitsHub = false
     /// The cause of the rollback.
     public var cause: HostTaskStatus.Cause?
@@ -105,6 +108,12 @@ public struct TaskProgress: Sendable, Hashable {
     var changesKubernetesImage: Bool {
         task.target?.kubernetesDigest.map { $0 != previous?.kubernetesDigest } ?? false
     }
+
+    /// Whether the task has to fetch an agent image.
+    var downloadsAgent: Bool { changesAgent && task.target?.agentImage != nil }
+
+    /// Whether the agent is replaced in the booted slot.
+    var switchesAgent: Bool { changesAgent && newSlot == nil }
 
     /// Whether the current step precedes the first boot of the new slot.
     var isBeforeTrial: Bool {
