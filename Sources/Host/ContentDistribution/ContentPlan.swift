@@ -2,7 +2,7 @@
 public struct ContentPlan: Sendable, Hashable {
     /// Items that are fetched together.
     struct Step: Sendable, Hashable {
-        /// The revision that the host reports once it has the items; `nil` for an OS image or a Kubernetes image.
+        /// The revision that the host reports once it has the items; `nil` for an image file.
         /// Each host fetches those in its own task, so no update has to wait for them.
         var revision: String?
         var items: [ContentItem]
@@ -14,8 +14,8 @@ public struct ContentPlan: Sendable, Hashable {
     var previous: [SiteContent.Revision] = []
     /// The OS image that the host's task downloads.
     var ownSystem: ContentItem?
-    /// The Kubernetes images that the host runs and that its task downloads. They take no additional space.
-    var ownKubernetes: [ContentItem] = []
+    /// The Kubernetes images and agent images that the host runs and that its task downloads.
+    var ownPrograms: [ContentItem] = []
 
     /// What to fetch, the most urgent first.
     var steps: [Step] {
@@ -25,7 +25,7 @@ public struct ContentPlan: Sendable, Hashable {
     }
 
     /// What not to remove.
-    var items: Set<ContentItem> { Set(steps.flatMap(\.items) + [ownSystem].compactMap(\.self) + ownKubernetes) }
+    var items: Set<ContentItem> { Set(steps.flatMap(\.items) + [ownSystem].compactMap(\.self) + ownPrograms) }
 
     /// Returns the layer content and the container images of some revisions.
     func items(of revisions: [String]) -> Set<ContentItem> {

@@ -29,7 +29,7 @@ public struct HostImages: Sendable {
 
     /// Decides from an image's size and footer whether this host can use it.
     ///
-    /// - Parameter kind: What the image has to be; `nil` for either kind and either architecture, since the cache
+    /// - Parameter kind: What the image has to be; `nil` for any kind and either architecture, since the cache
     ///   serves other hosts too.
     /// - Returns: `nil` for a file without a trailer, which only a host without trusted keys accepts.
     /// - Throws: The `StatusError` `notAcceptable`.
@@ -44,7 +44,7 @@ public struct HostImages: Sendable {
                 .notAcceptable,
                 "the image has no signature, which this host requires: it is truncated, or not from `corbel image`")
         }
-        if (image?.header.kind ?? kind) != .kubernetes, let capacity = try await slots.inactiveSlotCapacity(),
+        if (image?.header.kind ?? kind ?? .system) == .system, let capacity = try await slots.inactiveSlotCapacity(),
             bytes.size > capacity
         {
             throw StatusError(

@@ -11,7 +11,8 @@ public struct SiteContent: Sendable, Hashable {
         /// The content of the layers, and their container images.
         var items: [ContentItem] = []
         var systems: [ContentItem] = []
-        var kubernetes: [ContentItem] = []
+        /// The Kubernetes images and the agent images.
+        var programs: [ContentItem] = []
         /// Whether it has images for both architectures.
         var isMixed = false
 
@@ -22,7 +23,7 @@ public struct SiteContent: Sendable, Hashable {
         }
 
         /// The images that hosts download in their tasks.
-        var hostImages: [ContentItem] { systems + kubernetes }
+        var hostImages: [ContentItem] { systems + programs }
     }
 
     /// The targets of approved updates, then the current revision.
@@ -75,7 +76,7 @@ extension SiteContent.Revision {
         let layers = revision.layerContents.compactMap { Digest($0.digest) }.map { ContentItem.blob($0, .layers) }
         let images = Set(revision.layers.flatMap(\.images)).sorted().compactMap { ContentItem(image: $0) }
         self.init(name: revision.name, items: layers + images, systems: Self.files(revision.systemImages))
-        kubernetes = Self.files(revision.kubernetesImages)
+        programs = Self.files(revision.kubernetesImages + revision.agentImages)
         isMixed = revision.architectures.count > 1
     }
 

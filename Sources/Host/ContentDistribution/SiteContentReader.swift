@@ -30,16 +30,16 @@ public actor SiteContentReader {
         }
         let target = machine.task?.target?.on(.local)
         let own = target?.osDigest == machine.running?.osDigest ? nil : ContentItem(hostImage: target?.osDigest ?? "")
-        let digests = [machine.running?.kubernetesDigest, target?.kubernetesDigest].compactMap(\.self)
-        let kubernetes = digests.compactMap { ContentItem(hostImage: $0) }
+        let digests = [machine.running, target].flatMap { [$0?.kubernetesDigest, $0?.agentDigest] }
+        let programs = digests.compactMap(\.self).compactMap { ContentItem(hostImage: $0) }
         guard machine.role == .controlPlane, try await access.isControlPlaneHost() else {
             last = nil
-            return ContentPlan(ownSystem: own, ownKubernetes: kubernetes)
+            return ContentPlan(ownSystem: own, ownPrograms: programs)
         }
         var site = try await read()
         // The copy of a system can wait until this host's datastore member has started and caught up.
         if !machine.hasBootstrapped { for index in site.needed.indices { site.needed[index].systems = [] } }
-        return ContentPlan(needed: site.needed, previous: site.previous, ownSystem: own, ownKubernetes: kubernetes)
+        return ContentPlan(needed: site.needed, previous: site.previous, ownSystem: own, ownPrograms: programs)
     }
 
     /// Whether a host may read an item. A refusal is checked again, since the host or its task may be seconds old.

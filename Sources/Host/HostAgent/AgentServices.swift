@@ -162,6 +162,7 @@ struct AgentServices: Sendable {
             ReconcileStageController(executor: executor), AccessController(executor: executor),
             SharedKeysController(executor: executor),
             KubernetesImageController(executor: executor) { [link] in await link.report?.running },
+            AgentImageController(executor: executor, damaged: facts.agent.damagedImage) { [link] in await link.report },
             SiteFinder(
                 registration: registration, effects: effects, hub: hub, directory: directory, access: access,
                 logger: logger),

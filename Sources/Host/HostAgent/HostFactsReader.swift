@@ -21,6 +21,7 @@ struct HostFactsReader: Sendable {
             bootBlocks: try await bootBlocks(booted, journal), journal: journal,
             hasDatastoreMember: try await effects.datastore(at: address).isMember())
         facts.failedBoot = await TrialMonitor(effects: effects, record: record).lastFailedBoot()
+        facts.agent = try await AgentImages.facts(in: effects.files)
         return facts
     }
 

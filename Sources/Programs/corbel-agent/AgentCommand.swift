@@ -11,7 +11,7 @@ enum AgentCommand: Sendable, Hashable {
     case startHub
     case install(medium: String)
     case readCIData(directory: String)
-    case version
+    case version(isJSON: Bool = false)
     case help
 
     static let usage = """
@@ -24,7 +24,7 @@ enum AgentCommand: Sendable, Hashable {
                corbel-agent install DIRECTORY
                corbel-agent cidata DIRECTORY
                corbel-agent start-hub
-               corbel-agent version
+               corbel-agent version [-o json]
                corbel-agent help
 
         run             Run the agent until it receives SIGTERM or SIGINT.
@@ -37,7 +37,7 @@ enum AgentCommand: Sendable, Hashable {
         install         Install this machine from an installer's directory. The installer's ISO does this.
         cidata          Merge a cidata volume into the user data in a data directory. A new host does this.
         start-hub       Start an empty hub that this host's cluster can move to, and print its kubeconfig.
-        version         Show the version of this program.
+        version         Show the version of this program, and with -o json also its capabilities.
         help, --help    Show this text.
 
         """
@@ -65,8 +65,9 @@ enum AgentCommand: Sendable, Hashable {
         case "install": self = .install(medium: try Self.directory(in: arguments, of: first))
         case "cidata": self = .readCIData(directory: try Self.directory(in: arguments, of: first))
         case "version", "--version":
-            if let word = arguments.first { throw UsageError("version: unexpected argument \"\(word)\"") }
-            self = .version
+            let isJSON = arguments == ["-o", "json"]
+            if !isJSON, let word = arguments.first { throw UsageError("version: unexpected argument \"\(word)\"") }
+            self = .version(isJSON: isJSON)
         default: throw UsageError("unknown command \"\(first)\"")
         }
     }

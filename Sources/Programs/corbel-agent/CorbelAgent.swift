@@ -26,6 +26,7 @@ struct CorbelAgent {
             case .startHub:
                 LogFormat.text.bootstrap()
                 print(try await AgentProcess(configuration: "\(FirstBoot.dataDirectory)/agent.json").startHub())
+            case .version(isJSON: true): print(AgentRelease.current.json.encodedText)
             case .version: print("corbel-agent \(CorbelVersion.current)")
             case .help: print(AgentCommand.usage, terminator: "")
             }

@@ -16,13 +16,13 @@ import Testing
 struct SiteLinkTests {
     private static let copiedKinds = [EdgeCluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind]
 
-    /// The kinds of the next release. Those copied to sites have a new field with a default, one more distribution, and
-    /// one more policy for certificates.
+    /// The kinds of the next release. Those copied to sites have a new field, one more distribution, and one more
+    /// policy for certificates.
     private static let nextRelease = ResourceRegistry(
         ResourceRegistry.hub.definitions.map { definition in
             guard copiedKinds.contains(definition.groupKind) else { return definition }
             var next = definition
-            next.schema.properties["spec"]?.properties["novelty"] = Schema.string("New.").defaulting(to: "on")
+            next.schema.properties["spec"]?.properties["novelty"] = Schema.string("New.")
             next.schema.properties["spec"]?.properties["distribution"]?.allowedValues.append("next")
             next.schema.properties["spec"]?.properties["certificates"]?.properties["renewal"]?.allowedValues
                 .append("Next")
@@ -57,7 +57,7 @@ struct SiteLinkTests {
     ///   - secret: The Secret with the value of the revision's only variable, if it has one.
     ///   - sign: Returns the revision's signature.
     private func propose(
-        _ name: String, distribution: String = "kubeadm", needing secret: String? = nil,
+        _ name: String, distribution: String = "kubeadm", needing secret: String? = nil, novelty: JSONValue? = nil,
         sign: (ClusterRevision) throws -> [UInt8]? = { _ in nil }
     ) async throws {
         var revision = ClusterRevision(namespace: namespace, name: name)
@@ -69,8 +69,7 @@ struct SiteLinkTests {
             let token = RevisionVariable(profile: "p", name: "token", secret: .init(name: secret, key: "token"))
             revision.spec["variables"] = .array([token.json])
         }
-        // The server adds the default before it signs.
-        revision.spec["novelty"] = "on"
+        revision.spec["novelty"] = novelty
         revision.objectSignature = try sign(revision).map { Base64.encode($0) }
         _ = try await hubClient.create(revision, by: "test")
         var update = ClusterUpdate(namespace: namespace, name: name)
@@ -109,19 +108,28 @@ struct SiteLinkTests {
         #expect(ClusterUpdate(try await hubClient.get(update.key)).phase == .completed)
     }
 
-    @Test("New fields reach a site that does not know them, and are kept")
-    mutating func carriesNewFields() async throws {
+    @Test("A new field reaches a site that does not know it, and the hub shows that it has no effect")
+    mutating func reportsUnknownField() async throws {
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
+        var cluster = try await hubClient.get(key)
+        cluster.spec["novelty"] = "on"
+        _ = try await hubClient.update(EdgeCluster(cluster), by: "test")
         try await propose("edge-2")
+        for _ in 1...2 { try await link.exchange(with: cached) }
+        #expect(try await site.exists(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
+        let copy = try await site.get(key)
+        #expect(copy.spec == cluster.spec)
         try await link.exchange(with: cached)
-        for kind in Self.copiedKinds {
-            let key = ObjectKey(kind, namespace: namespace, name: kind == EdgeCluster.groupKind ? "edge" : "edge-2")
-            let original = try await hubClient.get(key)
-            #expect(original.spec["novelty"] == "on")
-            let copy = try await site.get(key)
-            #expect(copy.spec == original.spec)
-            try await link.exchange(with: cached)
-            #expect(try await site.get(key).resourceVersion == copy.resourceVersion, "it is written once")
-        }
+        #expect(try await site.get(key).resourceVersion == copy.resourceVersion, "it is written once")
+        let wait = try #require(EdgeCluster(try await hubClient.get(key)).waits.first)
+        #expect(wait.reason == .agentOutdated && wait.message.contains("does not know spec.novelty"))
+    }
+
+    @Test("A revision with a new field is refused with its update, since hosts would apply only a part of it")
+    mutating func refusesUnknownFieldOfRevision() async throws {
+        try await propose("edge-2", novelty: "on")
+        #expect(try await exchangeError()?.message.contains("does not know spec.novelty") == true)
+        #expect(try await !site.exists(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
     }
 
     /// Returns the error with which the site refuses an exchange; `nil` if it accepts.

@@ -47,6 +47,10 @@ public struct ActionExecutor: Sendable {
         KubernetesImages(commands: effects.commands, cacheDirectory: record.contentDirectory)
     }
 
+    var agents: AgentImages {
+        AgentImages(commands: effects.commands, downloader: images, cacheDirectory: record.contentDirectory)
+    }
+
     /// Returns a step runner that runs the distribution's programs with `next`, which has those of the next version.
     private func stepRunner(for distribution: any KubernetesDistribution, from next: any CommandRunner) -> StepRunner {
         var routed = effects
@@ -83,6 +87,7 @@ public struct ActionExecutor: Sendable {
                 try await kubernetes.add(digest, keeping: previous)
             case .prepareKubernetes(let digest, let version): try await prepareKubernetes(digest, version: version)
             case .selectKubernetes(let digest, let slot): try await kubernetes.select(digest, for: slot)
+            case .agent(let operation): try await agents.perform(operation, progress: progress)
             case .runStages(let occasion, let state):
                 try await exclusively { try await stages.run(occasion, of: settings.stages(for: state)) }
             case .setBootVariables(let write): try await effects.bootLoader.writeBlock(write.copy, write.bytes)

@@ -114,7 +114,7 @@ struct ImageDownloader: Sendable {
         }
     }
 
-    private static func digest(_ text: String) throws -> Digest {
+    static func digest(_ text: String) throws -> Digest {
         guard let digest = Digest(text) else { throw HostFailure(.invalid, "\"\(text)\" is not a SHA-256 digest") }
         return digest
     }

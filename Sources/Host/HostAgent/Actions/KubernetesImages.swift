@@ -33,20 +33,20 @@ struct KubernetesImages: Sendable {
 
     /// Keeps an image of the cache, and removes those that no slot names, apart from `previous`.
     func add(_ digest: String, keeping previous: String?) async throws {
-        let image = try Self.parse(digest)
-        let kept = try previous.map { [try Self.parse($0).hexadecimal] } ?? []
+        let image = try ImageDownloader.digest(digest)
+        let kept = try previous.map { [try ImageDownloader.digest($0).hexadecimal] } ?? []
         try await run("add", image, [cachedFile(of: image)] + kept)
     }
 
     /// Whether the host has an image, and it matches its digest.
     func isIntact(_ digest: String) async throws -> Bool {
-        let arguments = ["verify", try Self.parse(digest).hexadecimal]
+        let arguments = ["verify", try ImageDownloader.digest(digest).hexadecimal]
         return try await commands.run(Command(Self.program, arguments, timeout: Self.timeout)).isSuccess
     }
 
     /// Replaces an image with that in the cache. kubelet restarts if it runs from this image.
     func restore(_ digest: String) async throws {
-        let image = try Self.parse(digest)
+        let image = try ImageDownloader.digest(digest)
         try await run("restore", image, [cachedFile(of: image)])
     }
 
@@ -55,20 +55,20 @@ struct KubernetesImages: Sendable {
     }
 
     func mount(_ digest: String) async throws -> Mounted {
-        let image = try Self.parse(digest)
+        let image = try ImageDownloader.digest(digest)
         try await run("mount", image)
         return Mounted(root: "/run/corbel-kubernetes/\(image.hexadecimal)", commands: commands)
     }
 
     /// Names the image that a slot activates when it boots.
     func select(_ digest: String, for slot: Slot) async throws {
-        try await run("select", try Self.parse(digest), [slot.rawValue])
+        try await run("select", try ImageDownloader.digest(digest), [slot.rawValue])
     }
 
     /// Makes the booted slot run the image of a state, now and after a reboot. kubelet restarts if the image changes.
     /// Does nothing if the state has no image.
     func activate(imageOf state: HostState) async throws {
-        if let digest = state.kubernetesDigest { try await run("activate", try Self.parse(digest)) }
+        if let digest = state.kubernetesDigest { try await run("activate", try ImageDownloader.digest(digest)) }
     }
 
     private func run(_ verb: String, _ image: Digest, _ arguments: [String] = []) async throws {
@@ -77,10 +77,5 @@ struct KubernetesImages: Sendable {
         guard result.isSuccess else {
             throw HostFailure(.commandFailed, "cannot \(verb) the Kubernetes image \(image): \(result.failureReason)")
         }
-    }
-
-    private static func parse(_ text: String) throws -> Digest {
-        guard let digest = Digest(text) else { throw HostFailure(.invalid, "\"\(text)\" is not a SHA-256 digest") }
-        return digest
     }
 }

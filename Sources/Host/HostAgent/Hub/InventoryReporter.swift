@@ -64,7 +64,10 @@ struct InventoryReporter: Component {
     private func statusPatch() async throws -> EdgeHost {
         let content = facts.slots[facts.booted]
         var patch = EdgeHost(json: [:])
-        patch.agentVersion = CorbelVersion.current
+        patch.agentVersion = facts.agent.release.version
+        patch.agentCapabilities = facts.agent.release.capabilities
+        // In a merge patch, only null removes the image of an earlier agent.
+        patch.json[path: EdgeHost.fields.agentImage.path] = facts.agent.image.map { .string($0) } ?? .null
         patch.bootID = facts.bootID
         patch.os = BootedSystem {
             $0.slot = facts.booted

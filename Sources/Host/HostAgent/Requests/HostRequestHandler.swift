@@ -16,7 +16,10 @@ import SiteServices
 /// restarts, or resets itself.
 struct HostRequestHandler: Component {
     /// Each has its own handler: reading the logs from a failing disk may never end, and must not prevent a restart.
-    static let kinds = ["logs", "site-state", "restart", "reset"]
+    static let kinds = ["logs", "site-state", "restart", "reset", unknownKind]
+    /// Stands for the kinds of later releases. Their users get an error instead of a timeout.
+    private static let unknownKind = "unknown"
+    private static let tooOld = "its agent \(CorbelVersion.current) is too old for this request"
     /// How many times the host tries to send a response: logs are long, and a link may be slow or expensive.
     private static let attempts = 3
     /// The time between two such attempts.
@@ -37,18 +40,23 @@ struct HostRequestHandler: Component {
     var failures: (request: JSONValue, count: Int)?
 
     var name: String { "\(kind) requests" }
-    var inputs: [Input] { [Input(hub.session) { [kind] in $0.instructions?.requests?[kind] }] }
+    var inputs: [Input] { [Input(hub.session) { [kind] in Self.request(ofKind: kind, in: $0) }] }
     var interval: Duration? { failures == nil ? nil : Self.retryInterval }
 
     mutating func reconcile() async throws {
         // The hub repeats a request until the response arrives.
-        guard let request = hub.session.value.instructions?.requests?[kind], request != handled else { return }
+        guard let request = Self.request(ofKind: kind, in: hub.session.value), request != handled else { return }
         let attempt = (failures?.request == request ? failures?.count ?? 0 : 0) + 1
         if try await handle(request, kind, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
             (handled, failures) = (request, nil)
         } else {
             failures = (request, attempt)
         }
+    }
+
+    private static func request(ofKind kind: String, in session: SessionState) -> JSONValue? {
+        let requests = session.instructions?.requests
+        return kind == unknownKind ? requests?.objectValue?.first { !kinds.contains($0.key) }?.value : requests?[kind]
     }
 
     /// The handlers of all kinds.
@@ -75,12 +83,13 @@ struct HostRequestHandler: Component {
 
     /// Returns the response's text; `nil` if the host is rebooting, or has rebooted since the request.
     func response(to request: JSONValue) async throws -> String? {
+        if kind == Self.unknownKind { return Self.tooOld }
         if let seconds = request["sinceSeconds"]?.intValue {
             let logs = HostLogs(name: configuration.name, report: await machine.report, effects: effects)
             return await logs.text(ofLast: seconds)
         }
         if request["site"]?.boolValue == true { return await SiteState(effects: effects).text() }
-        guard let boot = request["bootID"]?.stringValue else { return "its agent is too old for this request" }
+        guard let boot = request["bootID"]?.stringValue else { return Self.tooOld }
         do {
             if boot == bootID { try await HostFailure.mapping(restart) }
             return nil

@@ -98,7 +98,12 @@ public actor HubSession {
         for try await chunk in stream.body {
             try lines.append(chunk)
             while let line = lines.next() {
-                guard let message = (try? JSONValue(parsing: line)).flatMap(HubMessage.init(json:)) else { continue }
+                guard let json = try? JSONValue(parsing: line) else { continue }
+                guard let message = HubMessage(json: json) else {
+                    let type = json["type"]?.stringValue?.prefix(40) ?? ""
+                    logger.warning("this agent is too old for a message of the hub", metadata: ["type": "\(type)"])
+                    continue
+                }
                 if case .hello(let heartbeatInterval, let window, _) = message {
                     backoff.window = window
                     interval.change { $0 = heartbeatInterval }

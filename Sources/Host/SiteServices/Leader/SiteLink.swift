@@ -38,13 +38,14 @@ struct SiteLink: Sendable {
         let siteWriter = MutationWriter(client: site, manager: "site-link")
         let hubWriter = MutationWriter(client: hub, manager: "site-link")
         for _ in 0..<Self.rounds {
-            let exchange = try await next(with: hub)
+            let (exchange, unknown) = try await next(with: hub)
             var firstError: (any Error)?
-            waits = exchange.waits
+            waits = exchange.waits + unknown
             var pending = exchange.down[...]
             while let mutation = pending.popFirst() {
                 do {
                     try revisionKey?.check(mutation)
+                    try KnownFields.check(mutation)
                     try await siteWriter.write(mutation)
                 } catch {
                     if let wait = LinkExchange.wait(after: error, to: mutation) { waits.append(wait) }
@@ -68,7 +69,8 @@ struct SiteLink: Sendable {
             ?? cluster
     }
 
-    private func next(with hub: any ResourceClient) async throws -> LinkExchange {
+    /// Returns the next exchange, and the waits for the fields in it that this agent does not know.
+    private func next(with hub: any ResourceClient) async throws -> (LinkExchange, [Wait]) {
         var atSite = Snapshot()
         for kind in LinkReadPlan.siteKinds {
             for object in try await site.list(kind, ListOptions(namespace: namespace)).items {
@@ -79,10 +81,13 @@ struct SiteLink: Sendable {
             throw StatusError(.conflict, "the cluster has moved to \(assigned.url), and this host has yet to follow")
         }
         var plan = LinkReadPlan(site: atSite)
+        var unknown: [Wait] = []
         while let request = plan.next {
-            plan.record(try await read(request, hub), for: request)
+            let found = try await read(request, hub)
+            if request.side == .hub, let wait = found.flatMap(KnownFields.wait(for:)) { unknown.append(wait) }
+            plan.record(found, for: request)
         }
-        return plan.exchange
+        return (plan.exchange, unknown)
     }
 
     private func read(
