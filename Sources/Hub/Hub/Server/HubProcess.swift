@@ -59,15 +59,27 @@ public struct HubProcess: Sendable {
         let store = try SQLiteStore(directory: configuration.dataDirectory)
         // If closing fails, SQLite recovers from its write-ahead log at the next start.
         defer { try? store.close() }
+        try await migration(of: server).run(on: store)
         try await SignalCancellation.run { try await server.run(store: store, onReady: onReady) }
+    }
+
+    private func migration(of server: HubServer) -> DataMigration {
+        DataMigration(of: configuration.storage, in: server.environment.directory) { [logger] message in
+            logger.notice("\(message)")
+        }
     }
 
     /// Serves until the store is migrated away, the hubs' shared record changes, or etcd is restored from a snapshot.
     private func serve(_ server: HubServer, from etcd: EtcdConfiguration) async throws {
         try await etcd.connect(files: files, time: time) { cluster in
             let membership = SharedStore(etcd.address.text, directory: server.environment.directory)
+            // The backup needs the shared keys, and the migration changes the record.
+            _ = try await membership.join(try await cluster.store())
+            try await migration(of: server).run(on: try await cluster.store())
             let record = try await membership.join(try await cluster.store())
             let store = try await cluster.store(joinedBy: record)
+            // A newer hub's fence stops only the hubs that have joined before it.
+            try await migration(of: server).check(try await cluster.store())
             let services: [NamedService?] = [
                 .cancelling("etcd certificate") { try await cluster.reloadCertificate(logger: logger) },
                 .cancelling("etcd watch") { try await store.run(logger: logger) },

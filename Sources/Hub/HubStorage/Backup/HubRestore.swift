@@ -106,7 +106,11 @@ public struct HubRestore: Sendable {
         }
         // A hub takes these steps when it starts.
         try await directory(path).prepare()
+        let migration = DataMigration(
+            of: StorageConfiguration(dataDirectory: path, version: CorbelVersion.current), in: directory(path),
+            report: report)
         try await store.resetHistory(storeOf: staging) {
+            if purpose != .storeCheck { try await migration.check($0) }
             _ = try await ServingKeys(in: directory(path), store: EncryptedStore($0, key: key))
             try await prepare(EncryptedStore($0, key: key), &found)
             if purpose == .serving { try await separateBackups(of: EncryptedStore($0, key: key)) }

@@ -20,6 +20,7 @@ import YAML
 ///     registry/          OCI content, unless it is in a bucket
 ///     uploads/           bundles that the console is receiving
 ///     last-backup        when a backup last succeeded
+///     migration-backups/ the store before each ``DataMigration``
 ///     backup-scratch/    while a backup is created or verified
 ///
 /// Missing files are created, existing ones are kept. Private keys have mode 0600, in a directory of mode 0700.

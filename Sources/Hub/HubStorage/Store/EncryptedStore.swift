@@ -5,9 +5,9 @@ public import ResourceStore
 /// Encrypts Secrets and the hub's private records on their way into another store. Their names stay readable.
 public struct EncryptedStore: ResourceStore {
     private static let prefixes: [StoreKey] = ["/default/core/secrets/", "/."]
-    /// The record is read before the key is known, and encrypts its own secrets. The index has what the registry's
-    /// files have.
-    private static let exceptions: [StoreKey] = [HubRecord.key, "/.registry/"]
+    /// The record and the version are read before the key is known, and the record encrypts its own secrets. The index
+    /// has what the registry's files have.
+    private static let exceptions: [StoreKey] = [HubRecord.key, DataVersion.key, "/.registry/"]
 
     let base: any ResourceStore
     public let recoveryKey: RecoveryKey
@@ -15,7 +15,9 @@ public struct EncryptedStore: ResourceStore {
     /// - Throws: `invalid` if the store was written with another key.
     public init(_ base: any ResourceStore, key: RecoveryKey) async throws {
         for prefix in Self.prefixes {
-            let sample = try await base.list(prefix, at: nil, limit: 3, after: nil).entries
+            let sample = try await base.list(prefix, at: nil, limit: 3, after: nil).entries.filter {
+                $0.key != DataVersion.key
+            }
             guard !sample.isEmpty, sample.allSatisfy({ key.isForeign($0.value) }) else { continue }
             throw StatusError(
                 .invalid, "the store is not encrypted with \(key): pass the hub's own key with --recovery-key")

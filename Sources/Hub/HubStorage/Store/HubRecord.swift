@@ -65,6 +65,13 @@ public struct HubRecord: Sendable, Hashable {
         }
     }
 
+    /// Writes the record again, if there is one, which ends the hubs that have joined the store before.
+    static func fenceOtherHubs(of store: any ResourceStore) async throws {
+        guard let entry = try await store.get(key) else { return }
+        // A conflict has the same effect.
+        _ = try await store.put(key, entry.value, expecting: .revision(entry.revision))
+    }
+
     /// Rejects a store from which no hub may serve. A store without a record is accepted.
     public static func requireServing(from store: any ResourceStore, named name: String) async throws {
         try await find(in: store)?.record.requireServing(name)
