@@ -81,7 +81,7 @@ public struct BundleWriter: Sendable {
     /// Attachments come first, so that a hub never has an image without its signature.
     private func addingAttachments(to images: [SourceImage], platforms: [String]) async throws -> [SourceImage] {
         var all: [SourceImage] = []
-        for image in images where !image.root.isImageFile && !image.root.isInstaller {
+        for image in images where !image.root.isInstaller {
             _ = mirror.progress("looking up the signatures of \(image.name)")
             all += try await image.attachments(platforms: platforms)
         }

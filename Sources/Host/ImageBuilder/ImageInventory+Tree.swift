@@ -8,6 +8,9 @@ extension ImageInventory {
         self.init()
         let programs = try await tree.programs()
         self.programs = programs
+        if programs.contains("corbel-agent") {
+            self.agent = (try? await run("corbel-agent", AgentRelease.arguments)).flatMap(AgentRelease.init(output:))
+        }
         if programs.contains("containerd") {
             self.containerd = SemanticVersion(firstIn: try await run("containerd", ["--version"]))?.description
         }
@@ -18,13 +21,19 @@ extension ImageInventory {
             self.etcd = try await KubeadmRelease { try await run("kubeadm", $0) }.etcdVersion?.description
         }
         if programs.contains("dpkg-query") {
-            let format = "${db:Status-Status} ${Package} ${Version}\\n"
+            let format = "${db:Status-Status} ${Package} ${Version} ${source:Package} ${source:Version}\\n"
             let lines = try await run("dpkg-query", ["--show", "--showformat", format]).split(separator: "\n")
-            self.packages = lines.filter { $0.hasPrefix("installed ") }.map { String($0.trimmingPrefix("installed ")) }
+            let rows = lines.map { $0.split(separator: " ") }.filter { $0.count == 5 && $0[0] == "installed" }
+            self.packageType = "deb"
+            self.packages = rows.map { "\($0[1]) \($0[2])" }
+            let sources = rows.filter { $0[1...2] != $0[3...4] }.map { (String($0[1]), "\($0[3]) \($0[4])") }
+            self.sourcePackages = Dictionary(sources) { first, _ in first }
         } else if programs.contains("rpm") {
             let lines = try await run("rpm", ["--query", "--all", "--queryformat", "%{NAME} %{VERSION}-%{RELEASE}\\n"])
             self.packages = lines.split(separator: "\n").map(String.init).sorted()
+            self.packageType = "rpm"
         }
+        self.distribution = OSRelease.name(in: try await tree.text(of: "/etc/os-release"))
         guard let kernel else { return }
         let directory = "/lib/modules/\(kernel.release)"
         self.hasKernelHeaders = try await tree.has("\(directory)/build/Makefile")

@@ -26,7 +26,7 @@ public struct ImageMirror: Sendable {
         self.progress = progress
     }
 
-    /// Stores an OS image, a Kubernetes image, or the images of an OCI layout in a directory or a tar archive.
+    /// Stores an image file, or the images of an OCI layout in a directory or a tar archive.
     ///
     /// - Parameters:
     ///   - name: Required for an image that its header or its layout does not name.
@@ -99,7 +99,7 @@ public struct ImageMirror: Sendable {
         return SourceImage(name: name, root: root, source: source, repository: name.repository)
     }
 
-    /// Returns an OS image or a Kubernetes image from the mirror, or else from its own registry.
+    /// Returns an image file from the mirror, or else from its own registry.
     ///
     /// - Parameter name: A name that ends in the digest of the file.
     public func hostImage(_ name: ImageReference, of type: MediaType, upstream: Upstream) async throws -> SourceImage {
@@ -172,13 +172,14 @@ public struct ImageMirror: Sendable {
     ) async throws -> ImageReference {
         _ = progress("reading \(path)")
         // A file without a header counts as an OS image. Hosts decide whether they accept it.
-        let isKubernetes = (try? await ImageFile.read(at: path, files: files))?.header.kind == .kubernetes
-        let type: MediaType = isKubernetes ? .kubernetesImage : .systemImage
+        let image = try? await ImageFile.read(at: path, files: files)
+        let type = image?.header.kind.mediaType ?? .systemImage
         let file = try await Descriptor.describing(files.stream(path), as: type)
         let root = try SourceImage.manifest(ofFile: file)
         let (pinned, repository) = (try Self.pin(name, to: root), try repository(of: name))
         try await upload(path, files: files, as: file, to: repository, subject: name.description)
         try await store.writeManifest(root, tag: try await tag(for: name, root: root), in: repository)
+        if let image { try await attachBillOfMaterials(of: image, to: root, in: repository) }
         return pinned
     }
 
@@ -223,7 +224,7 @@ public struct ImageMirror: Sendable {
         return try await store.manifest(.tag(tag), in: try repository(of: name)) == nil ? tag : nil
     }
 
-    private func repository(of name: ImageReference) throws(StatusError) -> Repository {
+    func repository(of name: ImageReference) throws(StatusError) -> Repository {
         guard let repository = name.mirror(in: project) else {
             throw StatusError(.badRequest, "\(name) cannot be mirrored: its name would be invalid or too long")
         }
