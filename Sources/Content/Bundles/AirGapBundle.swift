@@ -15,13 +15,15 @@ public struct AirGapBundle: Sendable {
         /// The blobs of all its platforms.
         public let blobs: [Descriptor]
 
-        /// What it is: `system`, `kubernetes`, `installer`, `image` for a container image, or `attachment` for
-        /// a signature, an attestation or an SBOM.
+        /// What it is: `os-image`, `kubernetes`, `agent`, `installer`, `image` for a container image, or `attachment`
+        /// for a signature, an attestation or an SBOM.
         public var kind: String {
             if root.subject != nil || AttachmentTag(name.tag ?? "") != nil { return "attachment" }
             if root.isInstaller { return "installer" }
-            let type = root.descriptor.artifactType
-            return type == .systemImage ? "os-image" : type == .kubernetesImage ? "kubernetes" : "image"
+            let names: [MediaType?: String] = [
+                .systemImage: "os-image", .kubernetesImage: "kubernetes", .agentImage: "agent",
+            ]
+            return names[root.descriptor.artifactType] ?? "image"
         }
     }
 

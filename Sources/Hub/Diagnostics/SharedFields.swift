@@ -17,6 +17,7 @@ enum SharedFields {
             + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient"),
         EdgeHost.groupKind: below("spec", "approved consumerRef maintenance os revoked"),
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")
+            + ["spec.agentImage"]
             + below("spec.os", "pack version image") + below("spec.layers", "profile layer pack version images"),
         ClusterUpdate.groupKind: below("spec", "clusterName fromRevision toRevision approval paused aborted")
             + below("spec.plan", "impact hosts irreversible downtime settings.path settings.impact")

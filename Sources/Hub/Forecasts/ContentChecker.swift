@@ -40,14 +40,25 @@ public struct ContentChecker: Sendable {
         let missing = try await missingImages(of: target, from: running)
         if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
         check.findings += try await missingARM64Images(of: target)
+        if target.agentImage != running?.agentImage { check.findings += try await missingAgentImage(of: target) }
         check.findings += try await software.findings(of: target, after: running, in: cluster)
         return check
+    }
+
+    private func missingAgentImage(of target: ClusterRevision) async throws -> [Finding] {
+        guard let image = target.agentImage, try await registry.size(ofImage: image, in: target.namespace) == nil
+        else { return [] }
+        return [
+            Finding(
+                .blocks, .agentImageMissing, message: "the hub has no agent image \(image)",
+                remedy: "push it with `corbel image push`, or name another image in options.agent.uri")
+        ]
     }
 
     /// Only warns, since the cluster may have no ARM64 host.
     private func missingARM64Images(of target: ClusterRevision) async throws -> [Finding] {
         var findings: [Finding] = []
-        for case let image? in [target.arm64OSImage, target.arm64KubernetesImage] {
+        for case let image? in [target.arm64OSImage, target.arm64KubernetesImage, target.arm64AgentImage] {
             guard try await registry.size(ofImage: image, in: target.namespace) == nil else { continue }
             findings.append(
                 Finding(

@@ -44,11 +44,8 @@ public struct OutdatedForecasts: Sendable {
 
     private func isOutdated(_ update: ClusterUpdate, of cluster: EdgeCluster) async throws -> Bool {
         let reasons = (update.forecast?.findings ?? []).map { $0.reason }
-        if reasons.contains(.imageMissing) || reasons.contains(.kubernetesImageMissing),
-            try await hasHostImages(of: update)
-        {
-            return true
-        }
+        let images: [Finding.Reason?] = [.imageMissing, .kubernetesImageMissing, .agentImageMissing]
+        if reasons.contains(where: images.contains), try await hasHostImages(of: update) { return true }
         if reasons.contains(.healthUnknown), reasons.contains(.workloadsUnknown) {
             return !(cluster.health?.findings ?? []).contains { $0.reason == .siteUnreachable }
         }
@@ -60,14 +57,17 @@ public struct OutdatedForecasts: Sendable {
         return try await checker.missingImages(of: target, from: checker.running(in: cluster)).isEmpty
     }
 
-    /// Whether the registry has the OS image and the Kubernetes image that the forecast has found missing.
+    /// Whether the registry has the image files that the forecast has found missing.
     private func hasHostImages(of update: ClusterUpdate) async throws -> Bool {
         let project = update.namespace
         guard let target = try await client.find(ClusterRevision.self, namespace: project, name: update.toRevision)
         else { return false }
-        for finding in update.forecast?.findings ?? []
-        where finding.reason == .imageMissing || finding.reason == .kubernetesImageMissing {
-            for image in finding.reason == .imageMissing ? target.systemImages : target.kubernetesImages {
+        let images: [Finding.Reason?: [String]] = [
+            .imageMissing: target.systemImages, .kubernetesImageMissing: target.kubernetesImages,
+            .agentImageMissing: [target.agentImage].compactMap(\.self),
+        ]
+        for finding in update.forecast?.findings ?? [] {
+            for image in images[finding.reason] ?? [] {
                 guard try await checker.registry.size(ofImage: image, in: project) != nil else { return false }
             }
         }

@@ -24,7 +24,7 @@ public struct SoftwareChecker: Sendable {
     ) async throws -> [Finding] {
         var inventories: [String: ImageInventory] = [:]
         for case let revision? in [target, running] {
-            for image in revision.systemImages + revision.kubernetesImages where inventories[image] == nil {
+            for image in revision.imageFiles where inventories[image] == nil {
                 inventories[image] = try await inventory(of: image, in: target.namespace)
             }
         }

@@ -9,7 +9,7 @@ import ResourceClient
 import Revisions
 import Synchronization
 
-/// Decides what a host may pull: the system, Kubernetes and container images of its cluster's revisions, and for a
+/// Decides what a host may pull: the image files and container images of its cluster's revisions, and for a
 /// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task,
 /// and one that prepares a restore the archive of its snapshot. A container image includes its signatures, and
 /// an image file the patches that yield it.
@@ -170,6 +170,6 @@ extension ClusterRevision {
 
 extension HostState {
     fileprivate func hasImage(_ digest: String) -> Bool {
-        hasSystem(digest) || variants.contains { $0.kubernetesDigest == digest }
+        hasSystem(digest) || variants.contains { $0.kubernetesDigest == digest || $0.agentDigest == digest }
     }
 }

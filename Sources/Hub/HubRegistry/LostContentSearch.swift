@@ -49,7 +49,7 @@ struct LostContentSearch {
         }
         // The preflight checks of an update report the images that it waits for.
         guard revision.name == cluster.currentRevision else { return }
-        var lost = (revision.systemImages + revision.kubernetesImages).filter { image in
+        var lost = revision.imageFiles.filter { image in
             ImageDigest.of(reference: image).map { !blobs.contains($0) } ?? false
         }
         for image in Set(revision.layers.flatMap(\.images)).sorted() {

@@ -124,6 +124,9 @@ public final class APIServer: Sendable {
         case "version" where segments.count == 1:
             try await authorizePath(request)
             return try document(request, ServerVersion(corbel: configuration.version).json)
+        case "version" where segments.count == 2 && segments.last == "corbel":
+            try await authorizePath(request)
+            return try document(request, ServerVersion(corbel: configuration.version).capabilities)
         default:
             try await authorizePath(request)
             throw Self.noSuchPath

@@ -88,7 +88,8 @@ struct UpdateTypeTests {
     func impactsAreOrdered() {
         #expect(
             Impact.allCases.sorted().map(\.rawValue) == [
-                "NoOp", "ConfigReload", "WorkloadRollout", "ServiceRestart", "RollingUpgrade", "Reboot", "Repave",
+                "NoOp", "ConfigReload", "WorkloadRollout", "AgentRestart", "ServiceRestart", "RollingUpgrade", "Reboot",
+                "Repave",
             ])
         #expect(Impact.allCases.filter { !$0.touchesHosts } == [.noOp, .workloadRollout])
     }

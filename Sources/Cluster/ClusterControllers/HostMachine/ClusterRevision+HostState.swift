@@ -9,6 +9,8 @@ extension ClusterRevision {
             kubernetesVersion: self.kubernetesVersion, kubernetesImage: self.kubernetesImage)
         state.arm64OSImage = self.arm64OSImage
         state.arm64KubernetesImage = self.arm64KubernetesImage
+        state.agentImage = self.agentImage
+        state.arm64AgentImage = self.arm64AgentImage
         return state
     }
 }

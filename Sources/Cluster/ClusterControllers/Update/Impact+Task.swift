@@ -6,6 +6,7 @@ extension Impact {
         self =
             switch task {
             case .reloadConfiguration: .configReload
+            case .updateAgent: .agentRestart
             case .restartServices: .serviceRestart
             case .upgradeKubernetes: .rollingUpgrade
             case .reboot: .reboot
@@ -18,6 +19,7 @@ extension Impact {
     var taskType: HostTask.TaskType {
         switch self {
         case .noOp, .workloadRollout, .configReload: .reloadConfiguration
+        case .agentRestart: .updateAgent
         case .serviceRestart: .restartServices
         case .rollingUpgrade: .upgradeKubernetes
         case .reboot: .reboot

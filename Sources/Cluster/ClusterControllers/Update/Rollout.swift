@@ -324,7 +324,7 @@ struct Rollout {
     /// Moves etcd's leadership away before the host goes down, which avoids an election. A host has one task at a time,
     /// so this replaces the update's task, and `prepare` assigns that again afterwards.
     private func moveLeadership(from host: HostRollout, _ decision: inout Decision) -> Wait? {
-        guard host.impact.interruptsHosts, host.machine.datastoreMember?.isLeader == true,
+        guard host.impact >= .serviceRestart, host.machine.datastoreMember?.isLeader == true,
             scope.quorum.redundancy != .single
         else { return nil }
         var updated = host.machine

@@ -20,7 +20,7 @@ struct MovedContent: Equatable {
 
     init(_ objects: MovedObjects) {
         let revisions = objects.revisions
-        let files: [String] = revisions.flatMap { $0.systemImages + $0.kubernetesImages }
+        let files: [String] = revisions.flatMap { $0.imageFiles }
         let layers: [RevisionLayer] = revisions.flatMap { $0.layers }
         let blobs: [BlobReference] = revisions.flatMap { $0.layerContents } + objects.packs.flatMap { $0.blobs }
         // A host may report any digest, but only the hub calls a snapshot in its registry stored.

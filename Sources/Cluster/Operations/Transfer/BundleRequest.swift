@@ -57,7 +57,7 @@ public struct BundleRequest: Sendable {
         return (contents, revisions)
     }
 
-    /// Finds the system, Kubernetes and container images of revisions, in the project's mirror or their registries.
+    /// Finds the image files and container images of revisions, in the project's mirror or their registries.
     ///
     /// - Parameter unavailable: Receives a line for each image that cannot be had.
     /// - Throws: `UserFacingError` if there was one.
@@ -65,19 +65,23 @@ public struct BundleRequest: Sendable {
         of revisions: [ClusterRevision], in mirror: ImageMirror, upstream: ImageMirror.Upstream,
         progress: (String) -> Void, unavailable: (String) -> Void
     ) async throws -> [SourceImage] {
-        let kubernetes = Set(revisions.flatMap { $0.kubernetesImages })
-        let files = kubernetes.union(revisions.flatMap { $0.systemImages })
-        let names = files.union(revisions.flatMap(\.layers).flatMap(\.images)).sorted()
+        var types: [String: MediaType] = [:]
+        for revision in revisions {
+            for image in revision.systemImages { types[image] = .systemImage }
+            for image in revision.kubernetesImages { types[image] = .kubernetesImage }
+            for image in revision.agentImages { types[image] = .agentImage }
+        }
+        let names = Set(types.keys).union(revisions.flatMap(\.layers).flatMap(\.images)).sorted()
         var found: [SourceImage] = []
         for text in names {
             progress(text)
             do {
                 guard let name = ImageReference(text) else { throw StatusError(.invalid, "not the name of an image") }
-                let type: MediaType = kubernetes.contains(text) ? .kubernetesImage : .systemImage
-                found.append(
-                    files.contains(text)
-                        ? try await mirror.hostImage(name, of: type, upstream: upstream)
-                        : try await mirror.image(name, platforms: platforms, upstream: upstream))
+                if let type = types[text] {
+                    found.append(try await mirror.hostImage(name, of: type, upstream: upstream))
+                } else {
+                    found.append(try await mirror.image(name, platforms: platforms, upstream: upstream))
+                }
             } catch let error as StatusError {
                 let layer = revisions.flatMap(\.layers).first { $0.images.contains(text) }
                 unavailable(text + (layer.map { " of the layer \($0.name)" } ?? "") + ": \(error.message)")

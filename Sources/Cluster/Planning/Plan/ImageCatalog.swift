@@ -42,6 +42,7 @@ public struct ImageCatalog: Sendable {
         let pairs = [
             (revision.systemImages.first, current.systemImages.first),
             (revision.kubernetesImages.first, current.kubernetesImages.first),
+            (revision.agentImages.first, current.agentImages.first),
         ]
         for case (let new?, let old) in pairs
         where ImageDigest.of(reference: new) != ImageDigest.of(reference: old ?? "") {

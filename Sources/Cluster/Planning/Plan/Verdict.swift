@@ -20,6 +20,12 @@ public struct Verdict: Sendable, Hashable {
         for plan in report.clusters {
             let name = plan.plan.clusterName
             if plan.hasChanges { warnings += plan.plan.warnings.map { "\(name): \($0.message)" } }
+            // Where an approval follows, the finding blocks that instead.
+            let needsApproval = plan.hasChanges && plan.plan.fromRevision != nil
+            for finding in plan.preflight?.findings ?? [] where finding.reason == .agentCapabilityMissing {
+                let problem = UserFacingError("\(name): \(finding.message)", hint: finding.remedy)
+                if needsApproval { warnings.append(problem.message) } else { errors.append(problem) }
+            }
             // No approval shows what blocks a new cluster.
             guard plan.plan.fromRevision == nil || plan.provisioning != nil else { continue }
             for finding in plan.preflight?.content?.findings ?? []

@@ -51,8 +51,10 @@ struct RevisionRendering {
         provider = system.flatMap { ProviderCredentials(json: values[$0].real[ProviderCredentials.key]) }
         setOperatingSystem(of: &content, from: &rendered)
         content.kubernetesImage = kubernetesImage(in: &rendered, isRequired: content.isAgentMode)
-        content.arm64OSImage = arm64Image(of: .os, in: &rendered)
-        content.arm64KubernetesImage = arm64Image(of: .k8s, in: &rendered)
+        content.agentImage = agentImage(in: &rendered)
+        content.arm64OSImage = arm64Image("system", of: .os, in: &rendered)
+        content.arm64KubernetesImage = arm64Image("kubernetes", of: .k8s, in: &rendered)
+        content.arm64AgentImage = arm64Image("agent", of: .os, in: &rendered)
         Self.joinStages(of: &rendered)
         joinPersistentPaths(of: &rendered, isAgentMode: content.isAgentMode)
         let hasValidValues = problems.isEmpty
@@ -312,9 +314,19 @@ struct RevisionRendering {
         return namesImage ? pinImage(at: path, in: &rendered[index], index) : nil
     }
 
-    /// Returns the image that a layer names for ARM64 hosts, if any.
-    private mutating func arm64Image(of type: LayerType, in rendered: inout [RevisionLayer]) -> String? {
-        let section = type == .os ? "system" : "kubernetes"
+    /// Returns the agent image that the OS layer names; `nil` if hosts run the agent of their OS.
+    private mutating func agentImage(in rendered: inout [RevisionLayer]) -> String? {
+        let path = ["options", "agent", "uri"]
+        guard let index = layers.firstIndex(where: { $0.layer.type == .os }),
+            rendered[index].values[path: path]?.isNull == false
+        else { return nil }
+        return pinImage(at: path, in: &rendered[index], index)
+    }
+
+    /// Returns the image that a layer names for ARM64 hosts below `options.SECTION`, if any.
+    private mutating func arm64Image(
+        _ section: String, of type: LayerType, in rendered: inout [RevisionLayer]
+    ) -> String? {
         let path = ["options", section, "arm64Uri"]
         guard let index = layers.firstIndex(where: { $0.layer.type == type }),
             rendered[index].values[path: path]?.isNull == false
@@ -334,7 +346,8 @@ struct RevisionRendering {
         let (uri, field) = (layer.values[path: path], path.joined(separator: "."))
         let image = uri?.stringValue ?? ""
         let source = provider.flatMap { $0.host == ImageReference(image)?.registry && !image.contains("@") ? $0 : nil }
-        if layer.type == .os, provider != nil, source == nil {
+        let isAgent = path[1] == "agent"
+        if layer.type == .os, !isAgent, provider != nil, source == nil {
             let message =
                 "providerCredentials has no effect on \(field): the hub imports only an image of that registry that is "
                 + "named by a tag"
@@ -344,15 +357,20 @@ struct RevisionRendering {
             let message = "the image reference must not contain a sensitive variable"
             report(.sensitiveValue, index, path: field, value: nil, message)
         } else if image.isEmpty || image.contains(where: \.isWhitespace) {
-            let content = layer.type == .os ? "OS" : "Kubernetes"
+            let content = isAgent ? "agent" : layer.type == .os ? "OS" : "Kubernetes"
             report(.imageMissing, index, path: field, value: uri, "\(field) must specify the \(content) image")
         } else if image.contains("@"), ImageDigest.of(reference: image) == nil {
             let message = "a digest must be @sha256: and 64 hexadecimal digits"
             report(.imageNotPinned, index, path: field, value: uri, message)
         } else if !image.contains("@"), macros.problems.isEmpty {
             let request: ResolutionRequest =
-                layer.type == .os
-                ? .systemImageDigest(reference: image, source: source) : .kubernetesImageDigest(reference: image)
+                if isAgent {
+                    .agentImageDigest(reference: image)
+                } else if layer.type == .os {
+                    .systemImageDigest(reference: image, source: source)
+                } else {
+                    .kubernetesImageDigest(reference: image)
+                }
             switch input.results[request] {
             case .text(let digest)?: layer.values[path: path] = .string("\(image)@\(digest)")
             case .failure(let message)?: report(.imageMissing, index, path: field, value: uri, message)

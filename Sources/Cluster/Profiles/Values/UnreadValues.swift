@@ -21,7 +21,7 @@ struct UnreadValues {
         switch source.layer.type {
         case .os:
             readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
-            readers += ProviderCredentials.paths
+            readers += [["options", "agent", "uri"], ["options", "agent", "arm64Uri"]] + ProviderCredentials.paths
         case .k8s:
             let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [

@@ -114,6 +114,7 @@ extension Impact {
         case .noOp: "nothing happens"
         case .configReload: "hosts reload their configuration, nothing restarts"
         case .workloadRollout: "objects change, and pods restart if their template or configuration does"
+        case .agentRestart: "the agent restarts on every host, the control plane first, and pods keep running"
         case .serviceRestart: "services restart on every host, the control plane first"
         case .rollingUpgrade: "hosts are drained and upgraded one by one"
         case .reboot: "every host reboots, the control plane first"

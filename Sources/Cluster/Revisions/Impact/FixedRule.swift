@@ -30,6 +30,8 @@ enum FixedRule {
     static let kubernetesURI = ImpactRule(
         "k8s-uri", .rollingUpgrade,
         "another Kubernetes image: hosts download it, then are drained and upgraded one by one, without a reboot")
+    static let agentURI = ImpactRule(
+        "agent-uri", .agentRestart, "another agent: it replaces the running one host by host, and pods keep running")
     static let kubernetesPack = ImpactRule(
         "k8s-pack", .repave, "another Kubernetes pack: every host is set up again")
     static let packVersion = ImpactRule(

@@ -10,18 +10,24 @@ struct ImpactContext {
     private var distribution: Distribution
     private var arm64System: ImpactRule
     private var arm64Kubernetes: ImpactRule
+    private var agent: ImpactRule
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
         distribution = new.distribution
         changesKubernetesImage = old.kubernetesDigest != new.kubernetesDigest
         imageInputs = Set(old.imageInputs + new.imageInputs).sorted()
-        let digest = ImageDigest.of(reference: new.osImage)
+        let digest = Self.digest(of: new.osImage)
         let keepsSystem = old.isAgentMode && new.isAgentMode
         changesImage = !keepsSystem && (digest == nil || digest != ImageDigest.of(reference: old.osImage))
         arm64System = Self.arm64Rule(FixedRule.systemURI, from: old.arm64OSImage, to: new.arm64OSImage)
         arm64Kubernetes = Self.arm64Rule(
             FixedRule.kubernetesURI, from: old.arm64KubernetesImage, to: new.arm64KubernetesImage)
+        let (before, after) = (old.agentImages.map(Self.digest), new.agentImages.map(Self.digest))
+        let addsARM64 = before.count == 1 && after.count == 2 && before[0] == after[0]
+        agent = before == after ? FixedRule.sameImage : addsARM64 ? FixedRule.firstARM64Image : FixedRule.agentURI
     }
+
+    private static func digest(of image: String) -> String? { ImageDigest.of(reference: image) }
 
     private static func arm64Rule(_ changed: ImpactRule, from old: String?, to new: String?) -> ImpactRule {
         guard let old else { return FixedRule.firstARM64Image }
@@ -32,6 +38,7 @@ struct ImpactContext {
     func rule(for path: ValuePath, in layer: RevisionLayer) -> ImpactRule {
         if layer.type == .os, path.dotted == "options.system.uri" { return rule(forImage: FixedRule.systemURI) }
         if layer.type == .os, path.dotted == "options.system.arm64Uri" { return arm64System }
+        if layer.type == .os, "\(path.dotted).".hasPrefix("options.agent.") { return agent }
         if layer.type == .k8s, path.dotted == "options.kubernetes.arm64Uri" { return arm64Kubernetes }
         if let pack = layer.pack, changesImage, isImageInput("pack.\(pack).\(path.dotted)") {
             return FixedRule.systemURI

@@ -41,6 +41,7 @@ public struct Preflight: Sendable, Hashable {
         let ofContent =
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
             + Self.unsupportedWitness(of: cluster, with: target) + Self.unavailableFencing(of: cluster, hosts)
+            + Self.outdatedAgents(on: hosts, for: target, plan, of: cluster, joining: joining)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter

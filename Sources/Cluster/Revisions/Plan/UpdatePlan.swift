@@ -156,6 +156,10 @@ public struct UpdatePlan: Sendable, Hashable {
         guard Redundancy(voters: controlPlane.count) == .single, let host = controlPlane.first else { return nil }
         let impact = diff.impact(on: host.name)
         guard impact.interruptsHosts else { return nil }
+        if impact == .agentRestart {
+            return "\(host.name) is the only control-plane host: the API server's endpoint is down while its agent "
+                + "restarts, for seconds, or for several minutes if the new agent hangs"
+        }
         return "\(host.name) is the only control-plane host: the API server is down during its \(impact.rawValue)"
             + (hosts.count == 1 && impact >= .reboot ? ", and so are all workloads" : "")
     }

@@ -16,11 +16,13 @@ public enum ResolutionRequest: Sendable, Hashable {
     case systemImageDigest(reference: String, source: ProviderCredentials? = nil)
     /// The same for a Kubernetes image.
     case kubernetesImageDigest(reference: String)
+    /// The same for an agent image.
+    case agentImageDigest(reference: String)
 
     /// Whether the result may change, because a tag can be moved.
     public var resolvesTag: Bool {
         switch self {
-        case .systemImageDigest, .kubernetesImageDigest: true
+        case .systemImageDigest, .kubernetesImageDigest, .agentImageDigest: true
         case .chart, .missedLookups, .certificate, .manifest: false
         }
     }

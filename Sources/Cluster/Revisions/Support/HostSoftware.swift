@@ -6,6 +6,8 @@ public struct HostSoftware: Sendable {
     let osImage: String
     let os: ImageInventory?
     let kubernetes: ImageInventory?
+    /// The agent of the agent image, if the revision has one.
+    let agentOfImage: AgentRelease?
     /// The hosts of that architecture.
     let hosts: [EdgeHost]
 
@@ -24,6 +26,7 @@ public struct HostSoftware: Sendable {
         os = revision.isAgentMode ? ImageInventory() : inventories[osImage]
         // Without a Kubernetes image, the OS image contains Kubernetes.
         kubernetes = inventories[(isARM64 ? revision.arm64KubernetesImage : revision.kubernetesImage) ?? osImage]
+        agentOfImage = (isARM64 ? revision.arm64AgentImage : revision.agentImage).flatMap { inventories[$0]?.agent }
     }
 
     /// Returns the problems that a change to this software introduces. One that the cluster has already must not hold
@@ -38,7 +41,7 @@ public struct HostSoftware: Sendable {
     }
 
     private var ownFindings: [Finding] {
-        revision.layers.flatMap(requirementFindings) + containerdFindings + etcdFindings
+        revision.layers.flatMap(requirementFindings) + containerdFindings + etcdFindings + agentFindings
     }
 
     var kubernetesVersion: SemanticVersion? { SemanticVersion(revision.kubernetesVersion) }

@@ -31,7 +31,8 @@ struct HostOverview {
             ("Address", host.address), ("Processors", inventory.processors.map { "\($0)" }),
             ("Memory", inventory.memoryBytes.map(ByteCount.text)),
             ("Size of a slot", inventory.slotBytes.map(ByteCount.text)),
-            ("Space for downloads", inventory.imageRoomBytes.map(ByteCount.text)), ("Agent", host.agentVersion),
+            ("Space for downloads", inventory.imageRoomBytes.map(ByteCount.text)),
+            ("Agent", host.agentVersion.map { $0 + (host.agentImage == nil ? "" : ", from an agent image") }),
             ("Management controller", host.bmc?.address),
         ]
         let facts = all.compactMap { fact in fact.value.map { HTML.fact(fact.name, $0) } }

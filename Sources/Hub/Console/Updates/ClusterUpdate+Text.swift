@@ -45,6 +45,7 @@ extension Impact {
         case .noOp: "Nothing restarts."
         case .configReload: "Configuration is reloaded; nothing restarts."
         case .workloadRollout: "Pods restart according to the update strategies of their workloads."
+        case .agentRestart: "Corbel's agent is replaced, one host at a time. Pods keep running."
         case .serviceRestart: "Kubernetes components restart, one host at a time."
         case .rollingUpgrade: "Hosts are drained and Kubernetes is upgraded, one host at a time."
         case .reboot: "Hosts are drained and rebooted, one at a time."

@@ -93,6 +93,7 @@ struct RequestFulfiller: Sendable {
                 return try await digest(of: reference, .systemImage, in: project)
             case .kubernetesImageDigest(let reference):
                 return try await digest(of: reference, .kubernetesImage, in: project)
+            case .agentImageDigest(let reference): return try await digest(of: reference, .agentImage, in: project)
             }
         } catch let error as StatusError where [.notFound, .requestEntityTooLarge].contains(error.reason) {
             return .failure("\(error.message); push the pack again with `corbel pack push`")
@@ -168,7 +169,7 @@ struct RequestFulfiller: Sendable {
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {
         guard let image = ImageReference(reference) else { return .failure("\(reference) is not the name of an image") }
         guard let digest = try await registry.imageFile(image, of: type, in: project) else {
-            let noun = type == .systemImage ? "OS image" : "Kubernetes image"
+            let noun = type == .systemImage ? "OS image" : type == .agentImage ? "agent image" : "Kubernetes image"
             return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
         return .text(Array(digest.description.utf8))

@@ -85,6 +85,7 @@ extension ResolutionRequest {
         case .systemImageDigest(let reference, let source):
             ["systemImage": .string(reference), "source": source?.json ?? [:]]
         case .kubernetesImageDigest(let reference): ["kubernetesImage": .string(reference)]
+        case .agentImageDigest(let reference): ["agentImage": .string(reference)]
         case .certificate(let text): ["certificate": .string(text)]
         case .chart(let chart): chart.json
         case .missedLookups(let chart): ["missedLookups": chart.json]
@@ -98,6 +99,8 @@ extension ResolutionRequest {
             self = .systemImageDigest(reference: reference, source: ProviderCredentials(json: json["source"]))
         } else if let reference = json["kubernetesImage"]?.stringValue {
             self = .kubernetesImageDigest(reference: reference)
+        } else if let reference = json["agentImage"]?.stringValue {
+            self = .agentImageDigest(reference: reference)
         } else if let text = json["certificate"]?.stringValue {
             self = .certificate(text)
         } else if let chart = json["missedLookups"] {

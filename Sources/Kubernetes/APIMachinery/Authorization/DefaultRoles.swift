@@ -33,7 +33,7 @@ public struct DefaultRoles: Sendable {
             ["get"],
             paths: [
                 "/api", "/api/*", "/apis", "/apis/*", "/healthz", "/livez", "/openapi", "/openapi/*", "/readyz",
-                "/version", "/version/",
+                "/version", "/version/", "/version/corbel",
             ])
     ]
 

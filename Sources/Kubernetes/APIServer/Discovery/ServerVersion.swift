@@ -9,6 +9,14 @@ struct ServerVersion: Sendable {
     static let major = "1"
     static let minor = "33"
 
+    /// The response to `/version/corbel`: the agents that the hub supports, and the capabilities that it can use.
+    var capabilities: JSONValue {
+        [
+            "version": .string(corbel), "agentVersions": JSONValue(AgentRelease.supportedSeries(ofHub: corbel)),
+            "capabilities": JSONValue(AgentRelease.current.capabilities),
+        ]
+    }
+
     var json: JSONValue {
         [
             "major": .string(Self.major), "minor": .string(Self.minor),
