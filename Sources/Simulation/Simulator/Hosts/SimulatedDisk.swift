@@ -12,6 +12,7 @@ struct SimulatedDisk {
     /// The `SimulatedSite.incarnation` that the host joined. A later one rejects the host's certificates.
     var siteIncarnation = 0
     var hasDatastoreMember = false
+    var agentImages = SimulatedAgentImages()
     /// Whether the host can find the API servers of its site.
     var knowsSite = true
     /// The Kubernetes version that was set up last, whichever slot is booted; empty if there is none.

@@ -35,7 +35,7 @@ struct WaitVerifier {
         .notAcknowledged, .kubernetesDown, .repairing, .layerContentMissing, .hookRunning, .hookFailed,
         .volumeSnapshotNotReady, .approvalBlocked, .clustersUnhealthy, .soaking, .queryUnavailable, .imageQuarantined,
         .providerFailed, .creatingInstance, .deletingInstance, .instanceDown, .autoscalingLimited, .fencing,
-        .powerFailed,
+        .powerFailed, .agentOutdated, .clockSkew, .systemPodStarting,
     ]
 
     /// The reasons whose subject may be missing.

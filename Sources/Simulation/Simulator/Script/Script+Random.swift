@@ -95,6 +95,7 @@ extension Script {
         case ..<0.69: [("boot", "two")]
         case ..<0.72: [("kubelet", "two")]
         case ..<0.75: [("reconcile", "two")]
+        case ..<0.79: [("agent", "2")]
         default: [("kubernetes", "1.34.1")]
         }
     }

@@ -13,7 +13,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
     /// Returns the step that `operation` performs; `nil` if no failure is injected into it.
     init?(_ operation: HostAction.Operation) {
         switch operation {
-        case .downloadImage, .downloadKubernetes: self = .download
+        case .downloadImage, .downloadKubernetes, .agent(.download): self = .download
         case .writeSlot, .prepareSlot, .prepareKubernetes, .selectKubernetes: self = .write
         case .setBootVariables: self = .variables
         case .commit: self = .commit
@@ -27,7 +27,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         case .moveDatastoreLeader: self = .leadership
         case .renewCertificates: self = .renewal
         case .writeJournal, .rewriteJournal, .confirmQuorum, .removeDatastoreMember, .resetHost, .forgetSite,
-            .resetHostForRestore, .runStages, .report, .scheduleTick, .cancel:
+            .resetHostForRestore, .runStages, .agent, .report, .scheduleTick, .cancel:
             return nil
         }
     }

@@ -3,7 +3,7 @@ import Revisions
 
 /// A fake resolver that derives revisions from a cluster's variables. `os` is the version of the operating system,
 /// `kubernetes` that of Kubernetes, and `web` a value of an add-on layer. With a `kubernetesBuild`, Kubernetes is an
-/// image of its own.
+/// image of its own, and with an `agent` so is the agent.
 ///
 /// Three more are host settings with different impacts: `boot` reboots hosts, `kubelet` restarts their services, and
 /// `reconcile` reloads their configuration. `proxy` is no variable, but a site property.
@@ -25,6 +25,10 @@ struct SimulatedProfiles: RevisionResolver {
         var systemValues: JSONValue = ["options": ["system.uri": .string("registry/os:\(system)")]]
         systemValues["stages", "boot"] = variables["boot"]
         systemValues["stages", "reconcile"] = variables["reconcile"]
+        let agentImage = variables["agent"]?.stringValue.map {
+            "registry/agent:\($0)@\(Self.digest(ofSystem: "agent \($0)"))"
+        }
+        if let agentImage { systemValues["options", "agent", "uri"] = .string(agentImage) }
         var kubernetesValues: JSONValue = [:]
         kubernetesValues["cluster", "config"] = variables["kubelet"]
         let kubernetesImage = variables["kubernetesBuild"]?.stringValue.map { build in
@@ -43,6 +47,7 @@ struct SimulatedProfiles: RevisionResolver {
         revision.distribution = .kubeadm
         revision.kubernetesVersion = kubernetes
         revision.kubernetesImage = kubernetesImage
+        revision.agentImage = agentImage
         revision.osPack = "edge-os"
         revision.osVersion = system
         revision.osImage = "registry/os:\(system)@\(Self.digest(ofSystem: system))"

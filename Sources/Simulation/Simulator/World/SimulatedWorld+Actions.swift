@@ -75,6 +75,8 @@ extension SimulatedWorld {
             .milliseconds(100)...(.seconds(1))
         case .downloadKubernetes: configuration.durations[.download, of: machines[host].name].range
         case .prepareKubernetes: configuration.durations[.write, of: machines[host].name].range
+        case .agent(.download): .seconds(2)...(.seconds(10))
+        case .agent: .milliseconds(100)...(.seconds(1))
         case .runStages: .milliseconds(2)...(.milliseconds(50))
         case .reboot: Self.shutdown
         case .applyConfiguration, .applySite: .milliseconds(100)...(.seconds(2))
@@ -107,6 +109,7 @@ extension SimulatedWorld {
         }
         if operation == .reboot { return reboot(host) }
         applyEffect(of: operation, on: host, isTorn: false)
+        if case .agent(let step) = operation, step.restartsAgent { return replaceAgent(on: host) }
         if case .report(let report)? = machines[host].agent.queue.first?.operation {
             machines[host].agent.queue.removeFirst()
             receive(report, from: host)
@@ -121,7 +124,7 @@ extension SimulatedWorld {
             return HostFailure(.noSpace, "the disk is full")
         }
         switch operation {
-        case .downloadImage, .downloadKubernetes:
+        case .downloadImage, .downloadKubernetes, .agent(.download):
             let isUp = now >= registryIsDownUntil && !isCutOffFromHub(host)
             return isUp ? nil : HostFailure(.network, "the registry is unreachable")
         case .prepareSlot where !hasNewSystem(host),
@@ -168,7 +171,7 @@ extension SimulatedWorld {
     private static func needsRoom(_ operation: HostAction.Operation) -> Bool {
         switch operation {
         case .writeJournal, .rewriteJournal, .downloadImage, .prepareSlot, .snapshotDatastore: true
-        case .downloadKubernetes, .prepareKubernetes, .selectKubernetes: true
+        case .downloadKubernetes, .prepareKubernetes, .selectKubernetes, .agent(.download): true
         default: false
         }
     }
@@ -193,6 +196,9 @@ extension SimulatedWorld {
         case .commit(let write):
             observe(.writesVariables(host: host, write, isCommit: true))
             machines[host].disk.apply(write, isTorn: isTorn)
+        case .agent(let step) where !isTorn:
+            let booted = machines[host].bootedSlot
+            machines[host].disk.agentImages.apply(step, booted: booted)
         case .runSteps(.bootstrap) where isTorn: leaveLearnerBehind(host)
         default: if !isTorn { applySiteEffect(of: operation, from: host) }
         }

@@ -127,6 +127,17 @@ extension SimulatedWorld {
         schedule(.agentRestarts(host, boot: machines[host].boots), in: rng.duration(Self.restartTime))
     }
 
+    /// Ends an agent that has asked for its own restart. A leader hands over first.
+    mutating func replaceAgent(on host: Int) {
+        let successors = releaseLease(of: host)
+        // The agent holds the endpoint.
+        if sites[machines[host].site].etcd.voters == [host] {
+            timeline?.record(apiOutageAt: now, lasting: Self.restartTime.upperBound)
+        }
+        killAgent(on: host)
+        for successor in successors { elect(successor, .leaseReleased) }
+    }
+
     mutating func restartAgent(on host: Int, _ boot: Int) {
         if machines[host].boots == boot, machines[host].power == .running { runAgent(on: host) }
     }
@@ -140,6 +151,7 @@ extension SimulatedWorld {
             booted: machines[host].bootedSlot, bootID: bootID(of: host), slots: disk.slots, bootBlocks: disk.blocks,
             journal: disk.journal, hasDatastoreMember: disk.hasDatastoreMember)
         facts.failedBoot = machines[host].failedBoot
+        facts.agent = disk.agentImages.facts(booted: facts.booted)
         log("\(machines[host].name)'s agent starts")
         feed(host, .started(facts))
         if let check = certificates(of: host) { feed(host, .certificates(check)) }
