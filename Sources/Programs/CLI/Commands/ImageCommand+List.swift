@@ -11,7 +11,7 @@ extension ImageCommand {
     /// `corbel image list`.
     struct List: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the OS images, Kubernetes images and container images that the hub has for a project.",
+            abstract: "List the OS, Kubernetes, agent and container images that the hub has for a project.",
             discussion: """
                   corbel image list
                   corbel image list --profile starter
@@ -25,6 +25,10 @@ extension ImageCommand {
                 "Instead, list the container images that hosts pull for a profile. May be repeated.",
                 valueName: "name[:version]"), completion: .profiles)
         var profiles: [String] = []
+
+        private static let kinds: [MediaType?: String] = [
+            .systemImage: "OS", .kubernetesImage: "Kubernetes", .agentImage: "Agent",
+        ]
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await profiles.isEmpty ? listStored(context) : listNeeded(context)
@@ -58,8 +62,7 @@ extension ImageCommand {
                         guard let manifest = try await connection.registry.manifest(.tag(tag), in: repository) else {
                             continue
                         }
-                        let type = manifest.descriptor.artifactType
-                        let kind = type == .systemImage ? "OS" : type == .kubernetesImage ? "Kubernetes" : "Container"
+                        let kind = Self.kinds[manifest.descriptor.artifactType] ?? "Container"
                         rows.append(["\(host.replacing("_", with: ":"))/\(parts.last ?? ""):\(tag)", kind])
                     }
                 }

@@ -11,9 +11,9 @@ struct ImageCommand: ParsableCommand {
         commandName: "image", abstract: "Build OS images and installers, and add images to the hub's registry.",
         discussion: "  corbel image build --from debian-12 --name debian --version 1.0.1\n  corbel image list",
         subcommands: [
-            List.self, Build.self, Kubernetes.self, ISO.self, SiteUserData.self, Disk.self, DiskParts.self, Push.self,
-            Diff.self,
-            Release.self,
+            List.self, Build.self, Kubernetes.self, Agent.self, ISO.self, SiteUserData.self, Disk.self, DiskParts.self,
+            Push.self,
+            SBOM.self, Diff.self, Release.self,
         ])
 
     /// The platform of the images that are taken from other registries, unless others are named.
@@ -23,7 +23,7 @@ struct ImageCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add an image to the project's mirror, and print its name with its digest.",
             discussion: """
-                An OS image or a Kubernetes image that was built with --no-push. Its name is in the file:
+                An OS, Kubernetes or agent image that was built with --no-push. Its name is in the file:
 
                   corbel image push debian-1.0.0.img
 
@@ -81,13 +81,37 @@ struct ImageCommand: ParsableCommand {
             return 0
         }
 
-        private static func name(_ text: String) throws -> ImageReference {
+        static func name(_ text: String) throws -> ImageReference {
             guard let name = ImageReference(text) else {
                 throw UserFacingError(
                     "\"\(text)\" is not the name of an image",
                     hint: "write [REGISTRY/]REPOSITORY[:TAG][@sha256:…], with the repository in lower case")
             }
             return name
+        }
+    }
+
+    struct SBOM: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "sbom", abstract: "Print the software bill of materials of an image, in CycloneDX.",
+            discussion: """
+                  corbel image sbom corbel/debian:1.0.0 > debian.cdx.json
+                  corbel image sbom corbel/debian:1.0.0 | grype
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Argument(help: "An OS, Kubernetes or agent image with its tag, as `corbel image list` shows it.")
+        var image: String
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            let name = try Push.name(image)
+            let document = try await context.connected(options) { connection in
+                try await context.withMirror(of: connection) { try await $0.billOfMaterials(of: name) }
+            }
+            let json = try JSONValue(parsing: document)
+            context.terminal.writeResult(options.output.render(json, text: json.prettyText + "\n"))
+            return 0
         }
     }
 }

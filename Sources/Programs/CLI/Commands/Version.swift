@@ -5,7 +5,7 @@ import KubeClient
 /// `corbel version`.
 struct Version: TerminalCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show the versions of corbel and of the server.",
+        abstract: "Show the versions of corbel and of the hub, and the agents that the hub supports.",
         discussion: """
               corbel version
               corbel version --client -o json
@@ -22,9 +22,20 @@ struct Version: TerminalCommand {
         // Print this program's version even if the server does not respond.
         defer { context.terminal.writeResult(options.output.render(json, text: text)) }
         if !isClientOnly {
-            let server = try await context.connected(options) { try await $0.client.document("/version") }
+            let (server, hub) = try await context.connected(options) { connection in
+                // A site's API server has no such document.
+                (
+                    try await connection.client.document("/version"),
+                    try? await connection.client.document("/version/corbel")
+                )
+            }
             json["server"] = server
+            json["hub"] = hub
             text += "server: \(server["gitVersion"]?.stringValue ?? "unknown")\n"
+            if let hub {
+                let list = { (key: String) in (hub[key]?.stringList ?? []).joined(separator: ", ") }
+                text += "agents: \(list("agentVersions")), with the capabilities \(list("capabilities"))\n"
+            }
         }
         return 0
     }
