@@ -1,4 +1,6 @@
-"""The Debian recipes as the base of a user's Containerfile, built with Buildah from Debian's archive."""
+"""Recipes as the base of a user's Containerfile, built with Buildah. The Debian ones need only Debian's archive.
+
+RECIPES names others, such as ubuntu-24.04, whose base images come from their registries."""
 
 import json
 import os
@@ -11,6 +13,7 @@ from lab.shell import CORBEL, PROJECT, run
 
 from machine import create_disk
 
+SUITES = {"debian-12": "bookworm", "debian-13": "trixie"}
 SOURCES = """Types: deb
 URIs: http://deb.debian.org/debian
 Suites: {suite}
@@ -30,8 +33,8 @@ MODULE_LICENSE("GPL");
 """
 
 
-@pytest.mark.parametrize("recipe, suite", [("debian-12", "bookworm"), ("debian-13", "trixie")])
-def test_added_package_and_module(site, recipe, suite):
+@pytest.mark.parametrize("recipe", os.environ.get("RECIPES", "").split() or SUITES)
+def test_added_package_and_module(site, recipe):
     """A host boots the image, runs the added package, and loads the module that the build has compiled."""
     work = site.directory / f"build-{recipe}"
     context, image, disk = work / "shop", work / "shop.img", work / "host.qcow2"
@@ -42,7 +45,7 @@ def test_added_package_and_module(site, recipe, suite):
         f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/storage"\nrunroot = "{work}/run"\n')
     run("unshare", "--mount", CORBEL, "image", "build", "--from", context / "Containerfile", "--name", "shop",
         "--version", "1.0.0", "--agent", systems.agent(), "--no-push", "--out", image,
-        "--build-arg", f"BASE={base_image(suite, work)}",
+        *(["--build-arg", f"BASE={base_image(SUITES[recipe], work)}"] if recipe in SUITES else []),
         env=os.environ | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"),
                           "CORBEL_PACKAGING": str(PROJECT / "packaging")})
     step = {"commands": ["hello > /dev/null && modprobe till"]}

@@ -1,0 +1,24 @@
+name: Prepare
+description: Gives Swift's container what Tools/install expects of a machine.
+inputs:
+  programs:
+    description: Whether to use the release build of the job `build`, instead of a debug build.
+    default: "false"
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      run: |
+        git config --global --add safe.directory "$PWD"
+        apt-get update
+        apt-get install --yes --no-install-recommends bzip2 curl jq kmod make openssl zstd
+        modprobe --all loop br_netfilter || echo "::warning::The lab cannot run without loop and br_netfilter"
+    - if: inputs.programs == 'true'
+      uses: actions/download-artifact@v5
+      with:
+        name: programs
+    - if: inputs.programs == 'true'
+      shell: bash
+      run: |
+        tar --extract --file programs.tar && rm programs.tar
+        printf '%s\n' "CORBEL=$PWD/bin/corbel" "CORBEL_AGENT=$PWD/bin/corbel-agent" >> "$GITHUB_ENV"
