@@ -18,6 +18,8 @@ PYTHONS := $(CURDIR)/.build/pythons
 PROGRAMS := $(CURDIR)/.build/conformance
 export WEED ?= $(PROGRAMS)/seaweedfs/bin/weed
 export ARGOCD ?= $(PROGRAMS)/argocd/bin/argocd
+export ACTIONLINT ?= $(PROGRAMS)/actionlint/bin/actionlint
+export SYFT ?= $(PROGRAMS)/syft/bin/syft
 export TOFU ?= $(PROGRAMS)/opentofu/bin/tofu
 export TOFU_PROVIDERS ?= $(PROGRAMS)/providers/plugins
 
@@ -80,6 +82,9 @@ check: install-test ## formatting, layering and style rules
 	nice -n 19 swift format lint --strict --recursive --parallel $(SWIFT_FILES) & \
 	swift test $(DEBUG_OPTIONS) --filter ArchitectureTests; wait $$!
 
+workflows: install-workflows ## checks the workflows of GitHub Actions with actionlint
+	$(ACTIONLINT)
+
 docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 $(PYTHONS)/Docs/bin/python -B -m mkdocs build
 
@@ -99,13 +104,17 @@ NEEDS.fencing := redfish
 $(foreach name,local-ui local-cluster local-operations appliance on-call virtual-machines,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
-    $(if $(filter quickstart,$(SCENARIO)),docs))
+    $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade,$(SCENARIO)),previous-programs))
 
 e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and SCENARIO=--list lists them
 	@$(if $(E2E_STEPS),$(AS_ROOT),$(WITH_TOOLS)) \
 	    CORBEL_DISTRIBUTION='$(DISTRIBUTION)' CORBEL_BINARY='$(BINARY)' CORBEL_KUBERNETES='$(KUBERNETES)' \
 	    $(if $(filter browser,$(NEEDS)),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO) \
 	    $(if $(IMAGES_ONLY),--images-only)
+
+# The release before this commit, for the scenario self-upgrade. PREVIOUS names its directory `bin` instead.
+previous-programs: $(if $(PREVIOUS),,install-build)
+	$(if $(PREVIOUS),,Tools/build-previous)
 
 # What every scenario downloads. It needs none of Corbel's programs, and so can run beside their build.
 lab-cache: install-lab
@@ -222,6 +231,9 @@ format: ## formats the Swift sources in place
 reference: debug-tests ## regenerates the API and CLI reference in docs/reference
 	UPDATE_REFERENCE=1 swift test --skip-build --filter '^CLITests\.ReferenceTests'
 
+api-schema: debug-tests ## records compatible changes of the kinds in Tests/API/schema.tsv, which `make check` compares
+	UPDATE_API_SCHEMA=1 swift test --skip-build --filter '^ArchitectureTests\.APICompatibilityTests'
+
 golden: debug-tests ## regenerates the configuration that each distribution gives its hosts, in Tests/Host/Golden
 	UPDATE_GOLDEN=1 swift test --skip-build --filter '^DistributionsTests\.ContractTests'
 
@@ -254,13 +266,29 @@ build: install-build install-helm ## release binaries in bin/: corbel, corbel-ag
 	    objcopy --strip-all --add-gnu-debuglink bin/symbols/$$program.debug .build/release/$$program bin/$$program; \
 	done
 
-release: ## an archive, Debian packages and an OCI image of the hub, in dist/; with STARTER=1 also the starter bundle
+# The Ed25519 key that signs a release.
+SIGNING_KEY ?= $(HOME)/.config/corbel/signing.key
+
+release: ## an archive, Debian packages, an OCI image, SBOMs and signed checksums in dist/; STARTER=1 adds the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
-	$(MAKE) build docs
+	$(MAKE) signing-key build docs
 	packaging/build-archive
-	$(MAKE) hub-packages
+	$(MAKE) hub-packages sboms
 	$(if $(STARTER),$(MAKE) starter-bundle)
 	cd dist; sha256sum corbel* symbols/* | tee SHA256SUMS
+	$(MAKE) signature
+
+signing-key:
+	@openssl pkey -in '$(SIGNING_KEY)' -noout -text_pub 2> /dev/null | grep -q ED25519 || { \
+	    echo 'error: $(SIGNING_KEY) is no Ed25519 key. Name one with SIGNING_KEY=FILE, or create one:' \
+	        'openssl genpkey -algorithm ed25519 -out FILE' >&2; exit 1; }
+
+signature:
+	openssl pkeyutl -sign -rawin -inkey '$(SIGNING_KEY)' -in dist/SHA256SUMS -out dist/SHA256SUMS.sig
+	openssl pkey -in '$(SIGNING_KEY)' -pubout -out dist/release.pub
+
+sboms: install-sbom
+	packaging/build-sboms dist
 
 # INIT has options of `corbel init`, such as mirrors.
 starter-bundle: install-release
@@ -273,7 +301,9 @@ hub-packages: install-release
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) packaging/build-deb bin .build/THIRD-PARTY-LICENSES "$${version##* }" dist
 	$(AS_ROOT) packaging/build-image dist/corbel_*.deb > "dist/$$(basename dist/*.tar.gz .tar.gz).oci.tar"
 
-release-test: release ## makes a release, then runs the hub from its package and its image
+release-test: ## makes a release with a key for tests, then checks it and runs the hub from its package and its image
+	mkdir -p .build; openssl genpkey -algorithm ed25519 -out .build/test-release.key
+	$(MAKE) release SIGNING_KEY=.build/test-release.key
 	$(AS_ROOT) Tests/Release/check dist
 
 ##@ Benchmarks
