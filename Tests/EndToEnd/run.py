@@ -27,7 +27,7 @@ SHORT_PERIODS = {"healthSeconds": 3, "settleSeconds": 3, "trialSeconds": 12}
 ONLY_KUBEADM = {
     "bad-settings", "certificate-renewal", "cis", "damaged-files", "etcd-full", "forecasts", "kubernetes-upgrade",
     "kubernetes-upgrade-broken", "quickstart", "reference-site", "rehearsal", "repair", "restore", "rotate-ca",
-    "site-operations", "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds",
+    "site-operations", "site-properties", "snapshots", "soak", "storage-gates", "system-pod-failure", "update-kinds",
     "without-kube-proxy",
 }
 
@@ -99,7 +99,7 @@ def passes(name: str) -> bool:
                 lab.agent_settings = SHORT_PERIODS
             if getattr(module, "EMPTY_HUB", False):
                 lab.hub.start()
-            else:
+            elif not getattr(module, "STARTS_ITS_HUB", False):
                 lab.start_hub(first)
             return 0 if Scenario(lab).play(module.run) else 1
 

@@ -19,7 +19,7 @@ def kubectl(kubeconfig: Path, *words, **options) -> str:
 
 
 class API:
-    """Reads from the server in a kubeconfig with a client certificate. Each request has a connection of its own."""
+    """Calls the server in a kubeconfig with a client certificate. Each request has a connection of its own."""
 
     def __init__(self, kubeconfig: Path):
         self.kubeconfig = kubeconfig
@@ -48,14 +48,21 @@ class API:
             raise LabError(f"GET {path}: {response.status} {body[:200].decode(errors='replace')}")
         return json.loads(body)
 
-    def _request(self, path: str, timeout: float, server: str) -> tuple[http.client.HTTPResponse, bytes]:
+    def patch(self, path: str, change: dict, timeout: float = 10):
+        """Applies a merge patch. If it raises, the server may have applied the patch nevertheless."""
+        response, body = self._request(path, timeout, self._server, "PATCH", json.dumps(change))
+        if response.status != 200:
+            raise LabError(f"PATCH {path}: {response.status} {body[:200].decode(errors='replace')}")
+
+    def _request(self, path: str, timeout: float, server: str, method: str = "GET",
+                 patch: str | None = None) -> tuple[http.client.HTTPResponse, bytes]:
         connection = http.client.HTTPSConnection(server, timeout=timeout, context=self._tls)
         try:
-            connection.request("GET", path)
+            connection.request(method, path, patch, {"Content-Type": "application/merge-patch+json"} if patch else {})
             response = connection.getresponse()
             return response, response.read()
         except (OSError, http.client.HTTPException) as error:
-            raise LabError(f"GET {path}: {error}") from None
+            raise LabError(f"{method} {path}: {error}") from None
         finally:
             connection.close()
 

@@ -21,9 +21,7 @@ from .shell import LabError, run
 PAUSE_SOURCE = Path(__file__).with_name("pause.c")
 SUITE = "bookworm"
 PACKAGES = ["busybox", "conntrack", "curl", "iptables", "jq", "nginx", "prometheus"]
-# The names that the files in packs/ use. The tags are the versions in Debian 12, and for etcd in Debian 13.
-ETCD_VERSION = "3.5.16"
-ETCD_IMAGE = f"registry.k8s.io/etcd:{ETCD_VERSION}-0"
+# The names that the files in packs/ use. The tags are the versions in Debian 12.
 BRIDGE_IMAGE = "corbel.dev/lab/bridge:1.0.0"
 NGINX_IMAGE = "corbel.dev/lab/nginx:1.22.1"
 PROMETHEUS_IMAGE = "corbel.dev/lab/prometheus:2.42.0"
@@ -67,6 +65,10 @@ def archives(kubernetes: str) -> list[Path]:
         _archive("common", _common_images, programs.etcd()),
         _archive(f"kubernetes-{kubernetes}", _kubernetes_images, programs.kubernetes(kubernetes), programs.coredns()),
     ]
+
+
+def etcd_image_name() -> str:
+    return f"registry.k8s.io/etcd:{programs.etcd_version()}-0"
 
 
 def bridge_image() -> Image:
@@ -135,14 +137,10 @@ def _debian_root() -> Path:
 
 
 def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
-    version = run(etcd / "etcd", "--version").split()[2]
-    if version != ETCD_VERSION:
-        raise LabError(f"Debian 13 has etcd {version}, not {ETCD_VERSION}: change ETCD_VERSION in {__file__}, "
-                       "and etcd.local.imageTag in kubernetes-values.yaml")
     base = _base_layer(root)
     prometheus = _program_layer(root, base, root / "usr/bin/prometheus") | _prometheus_pages(root)
     return [
-        Image(ETCD_IMAGE, [base, _program_layer(root, base, etcd / "etcd")]),
+        Image(etcd_image_name(), [base, _program_layer(root, base, etcd / "etcd")]),
         bridge_image(),
         nginx_image(),
         Image(PROMETHEUS_IMAGE, [base, prometheus], {"Entrypoint": ["prometheus"], "User": "65534:65534"}),

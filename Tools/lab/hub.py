@@ -27,6 +27,8 @@ class Hub:
         self.api: API | None = None
         #: Further options of `corbel serve`, for the next start.
         self.options: list[str] = []
+        #: The program of the next start, and of commands.
+        self.program = CORBEL
         self._process: subprocess.Popen | None = None
 
     def start(self):
@@ -34,7 +36,7 @@ class Hub:
         with open(self.log, "a") as log:
             start = log.tell()
             self._process = subprocess.Popen(
-                [CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
+                [self.program, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
                  "--tls-san", HUB_ADDRESS, "--allow-network", f"{HUB_ADDRESS}/24",
                  "--web-libraries-dir", PROJECT / ".build/web-libraries", *self.options],
                 env=self._environment,
@@ -47,6 +49,15 @@ class Hub:
             time.sleep(0.1)
         self.api = API(self.kubeconfig)
 
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
+    def stop(self):
+        """Ends the hub as systemd does."""
+        self._process.terminate()
+        self._process.wait()
+
     def kill(self):
         """Ends the hub with SIGKILL."""
         if self._process:
@@ -55,11 +66,11 @@ class Hub:
 
     def corbel(self, *words, **options) -> str:
         """Runs `corbel`, and returns its output. Raises LabError if it fails."""
-        return run(CORBEL, *words, env=self._environment, **options)
+        return run(self.program, *words, env=self._environment, **options)
 
     def attempt(self, *words, input: str = "") -> subprocess.CompletedProcess:
         """Runs `corbel` where its exit code or its error message is the result."""
-        command = [str(word) for word in [CORBEL, *words]]
+        command = [str(word) for word in [self.program, *words]]
         return subprocess.run(command, input=input, capture_output=True, text=True, env=self._environment)
 
     def apply(self, *objects: dict):

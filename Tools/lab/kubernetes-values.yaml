@@ -7,7 +7,7 @@ cluster:
     clusterConfiguration:
       etcd:
         local:
-          # The version in Debian 13, from which the lab's image is made.
+          # The version in Debian 13, from which the lab's image is made. With another etcd, the lab replaces it.
           imageTag: 3.5.16-0
     kubeletConfiguration:
       # Hosts see the swap and the disk of the machine, which they neither own nor can free.

@@ -5,6 +5,7 @@ import fcntl
 import json
 import re
 import shutil
+import tempfile
 import time
 from collections.abc import Callable
 from contextlib import contextmanager, suppress
@@ -51,10 +52,10 @@ class Lab:
         self.hub.kill()
         shutil.rmtree(self.hub.data / "registry", ignore_errors=True)
 
-    def start_hub(self, kubernetes: systems.Kubernetes | None = None):
+    def start_hub(self, kubernetes: systems.Kubernetes | None = None, system: systems.System | None = None):
         """Starts a new hub with the first OS image and Kubernetes, the lab's packs and its profile."""
         self.hub.start()
-        self.hub.publish(systems.system(FIRST_VERSION))
+        self.hub.publish(system or systems.system(FIRST_VERSION))
         self.hub.publish(kubernetes or systems.kubernetes())
         profile = shutil.copytree(PACKS, self.directory / "packs", dirs_exist_ok=True) / "profile.yaml"
         profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", json.dumps(distribution.pack()), profile.read_text()))
@@ -152,6 +153,16 @@ class Lab:
         """Publishes a version of Kubernetes, and returns the change that brings it to the cluster."""
         self.hub.publish(kubernetes)
         return self.change(kubernetes.version, k8s={"pack": {"name": "edge-k8s", "version": kubernetes.version}})
+
+    def agent_change(self, version: str, image: str | None) -> list[dict]:
+        """Returns the change to an agent image, or back to the agent of the OS image."""
+        return self.change(version, os={"values": f"options:\n  agent:\n    uri: {image}\n" if image else ""})
+
+    def publish_agent(self, program: Path, key: Path | None = None) -> str:
+        """Makes an agent image of a program, and returns its name with its digest."""
+        with tempfile.TemporaryDirectory(dir=self.directory) as scratch:
+            return self.hub.corbel("image", "agent", "--from", program, "--key", key or systems.signing_key(),
+                                   "--out", f"{scratch}/agent.img").strip()
 
     def memory(self) -> int:
         """Returns the bytes of memory that all hosts use."""

@@ -82,9 +82,10 @@ def _kubeadm_images() -> list[str]:
 
 def _push_images(directory: Path):
     common, kubernetes = containers.archives(programs.KUBERNETES)
-    sources = {name: f"docker-archive:{common}:{name}" for name in [containers.ETCD_IMAGE, containers.BRIDGE_IMAGE]}
+    etcd = containers.etcd_image_name()
+    sources = {name: f"docker-archive:{common}:{name}" for name in [etcd, containers.BRIDGE_IMAGE]}
     for name in _kubeadm_images():
-        sources[name] = sources[containers.ETCD_IMAGE] if "/etcd:" in name else f"docker-archive:{kubernetes}:{name}"
+        sources[name] = sources[etcd] if "/etcd:" in name else f"docker-archive:{kubernetes}:{name}"
     sources[BASE_IMAGE] = f"oci:{directory}/base/layout:base"
     for name, source in sources.items():
         run("skopeo", "copy", "--quiet", "--dest-tls-verify=false", source, f"docker://{REGISTRY}/{name}")

@@ -66,6 +66,11 @@ def set_uplink(address: str, is_up: bool):
     run("ip", "route", "delete" if is_up else "add", "blackhole", f"{address}/32")
 
 
+def set_partitioned(name: str, is_partitioned: bool):
+    """Separates a host from all others, as a failed switch behind its own would. Its interface stays up."""
+    run("ip", "link", "set", name, *(["nomaster"] if is_partitioned else ["master", BRIDGE]))
+
+
 def degrade_uplink(address: str, megabits: int, loss: float):
     """Limits the rate from the hub to one host, and drops a part of the packets in both directions."""
     run("tc", "qdisc", "add", "dev", BRIDGE, "root", "handle", "1:", "htb")

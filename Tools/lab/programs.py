@@ -46,7 +46,7 @@ def kubernetes(version: str = KUBERNETES) -> Path:
             return
         for name in KUBERNETES_PROGRAMS:
             url = f"{mirror or KUBERNETES_RELEASES}/v{version}/bin/linux/{ARCHITECTURE}/{name}"
-            _download_verified(url, directory / name)
+            download_verified(url, directory / name)
             (directory / name).chmod(0o755)
 
     return cached(CACHE / "programs" / f"kubernetes-{version}", build)
@@ -60,7 +60,7 @@ def coredns() -> Path:
             _install_from_conda([f"coredns=={CONDA_COREDNS}"], ["coredns"], directory)
             return
         archive = directory / f"coredns_{COREDNS}_linux_{ARCHITECTURE}.tgz"
-        _download_verified(f"{mirror or COREDNS_RELEASES}/v{COREDNS}/{archive.name}", archive)
+        download_verified(f"{mirror or COREDNS_RELEASES}/v{COREDNS}/{archive.name}", archive)
         with tarfile.open(archive) as tar:
             (directory / "coredns").write_bytes(tar.extractfile("coredns").read())
         (directory / "coredns").chmod(0o755)
@@ -77,7 +77,7 @@ def helm() -> Path:
             _install_from_conda([f"kubernetes-helm=={HELM}"], ["helm"], directory, with_licenses=True)
             return
         archive = directory / f"helm-v{HELM}-linux-{ARCHITECTURE}.tar.gz"
-        _download_verified(f"{mirror or HELM_RELEASES}/{archive.name}", archive)
+        download_verified(f"{mirror or HELM_RELEASES}/{archive.name}", archive)
         with tarfile.open(archive) as tar:
             for name in ["helm", "LICENSE"]:
                 (directory / name).write_bytes(tar.extractfile(f"linux-{ARCHITECTURE}/{name}").read())
@@ -88,7 +88,11 @@ def helm() -> Path:
 
 
 def etcd() -> Path:
-    """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12."""
+    """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12.
+    CORBEL_ETCD names a directory to use instead, such as a release of etcd 3.6."""
+    if own := os.environ.get("CORBEL_ETCD"):
+        return Path(own).absolute()
+
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
             unpack_debian("trixie", ["etcd-server", "etcd-client"], Path(root), dependencies=False)
@@ -96,6 +100,10 @@ def etcd() -> Path:
                 shutil.copy(Path(root, "usr/bin", name), directory)
 
     return cached(CACHE / "programs/etcd", build)
+
+
+def etcd_version() -> str:
+    return run(etcd() / "etcd", "--version").split()[2]
 
 
 def runtime() -> Path:
@@ -191,7 +199,7 @@ def _install_from_conda(packages: list[str], names: list[str], directory: Path, 
                 f"--- {file.relative_to(licenses)}\n".encode() + file.read_bytes() for file in files if file.is_file()))
 
 
-def _download_verified(url: str, file: Path):
+def download_verified(url: str, file: Path):
     """Downloads a file, and compares it with the checksum that is published beside it."""
     _download(f"{url}.sha256", file)
     expected = file.read_text(errors="replace").strip().partition(" ")[0]

@@ -57,13 +57,14 @@ class Kubernetes(Image):
 
 
 def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False,
-           isolated: bool = False) -> System:
+           isolated: bool = False, release: Path | None = None) -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
     build deletes the previous one of the same version. With `hub`, it has the programs for local management,
-    and it is the hub that is broken. An `isolated` system does not reach the hub."""
-    return _system(version, broken, recipe, hub, isolated)
+    and it is the hub that is broken. An `isolated` system does not reach the hub. `release` is a directory with
+    the `corbel` that builds it and with its `corbel-agent`, in place of the current ones."""
+    return _system(version, broken, recipe, hub, isolated, release)
 
 
 def kubernetes(version: str | None = None, runtime: bool = True) -> Kubernetes:
@@ -106,13 +107,14 @@ def signing_key(name: str = "lab") -> Path:
 
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
-def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool) -> System:
+def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool, release: Path | None) -> System:
+    program = release / "corbel-agent" if release else agent()
     root = roots.root(recipe)
     boot = ["--for-containers"] if recipe == "lab" else ["--kernel-arguments", EMULATOR_ARGUMENTS]
     hub_programs = [CORBEL, programs.helm() / "helm", programs.etcd() / "etcd"] if hub else []
 
     def prepare(scratch: Path) -> list:
-        run("strip", "-o", scratch / "corbel-agent", agent())
+        run("strip", "-o", scratch / "corbel-agent", program)
         tree = scratch / "tree"
         # The files are those of the cached root, so they are replaced and never written to.
         run("cp", "--archive", "--link", root, tree)
@@ -130,8 +132,10 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool) 
         options = [*boot, "--hub", scratch] if hub else boot
         return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *options]
 
-    inputs = [LAB_FILES, agent(), root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
+    inputs = [LAB_FILES, program, root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
     inputs += [ISOLATED_AGENT] if isolated else []
+    if release:
+        return System(*_build("previous-systems", version, prepare, inputs, builder=release / "corbel"))
     return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
 
@@ -159,13 +163,13 @@ def _kubernetes(version: str, runtime: bool) -> Kubernetes:
     return Kubernetes(*_build(kind, version, prepare, inputs, distribution.values(version)))
 
 
-def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> tuple:
+def _build(kind: str, version: str, prepare, inputs: list, values: str = "", builder: Path = CORBEL) -> tuple:
     """Returns the fields of an `Image`, with more `values` in its pack.
 
     `prepare` fills a temporary directory, and returns the arguments of `corbel image`."""
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as scratch:
-            built = json.loads(run(CORBEL, "image", *prepare(Path(scratch)), "--version", version, "--no-push",
+            built = json.loads(run(builder, "image", *prepare(Path(scratch)), "--version", version, "--no-push",
                                    "--key", signing_key(), "--out", directory / "image.img", "--output", "json"))
         built["pack"]["spec"]["values"] += values
         (directory / "pack.json").write_text(json.dumps(built["pack"]))
@@ -181,6 +185,21 @@ def agent() -> Path:
     if not program.is_file():
         raise LabError(f"there is no agent at {program}: run `swift build`, or set CORBEL_AGENT to another one")
     return program
+
+
+def write_programs(directory: Path) -> Path:
+    """Fills a new directory like `bin` of a release, and returns it."""
+    directory.mkdir(parents=True)
+    for name, program in [("corbel", CORBEL), ("corbel-agent", agent())]:
+        run("strip", "-o", directory / name, program)
+    shutil.copy(programs.helm() / "helm", directory)
+    return directory
+
+
+def write_packages(directory: Path, release: Path, version: str):
+    """Writes the Debian packages of the programs in `release`."""
+    run(PROJECT / "packaging/build-deb", release, PROJECT / "LICENSE", version, directory,
+        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"})
 
 
 def _containerd_configuration() -> str:

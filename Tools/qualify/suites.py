@@ -28,7 +28,7 @@ class Suite:
 def all_suites() -> list[Suite]:
     """Returns the suites in the order in which they run: first those that find the most in the least time."""
     return [
-        *map(_target, ["check", "docs", "test"]),
+        *map(_target, ["check", "docs", "workflows", "test"]),
         *(Suite(f"simulator/{world}", ("make", "fresh-seeds", f"WORLD={world}", f"SEEDS={seeds}"))
           for world, seeds in WORLDS.items()),
         *map(_target, ["script-test", "lab-test", "conformance", "store-test-long", "provider-test"]),

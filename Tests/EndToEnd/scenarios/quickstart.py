@@ -11,7 +11,7 @@ import subprocess
 from pathlib import Path
 
 from lab import containers, guides, mirrors, programs, systems
-from lab.shell import CORBEL, PROJECT, run as execute
+from lab.shell import PROJECT, run as execute
 from scenario import PROVISIONING, Scenario
 
 ON_REQUEST = True
@@ -24,19 +24,14 @@ http { access_log off; server { listen 80; return 200; } }"""
 
 def prepare(directory: Path):
     mirrors.prepare(directory / "mirrors")
-    programs_directory = directory / "release/bin"
-    programs_directory.mkdir(parents=True)
-    for name, program in [("corbel", CORBEL), ("corbel-agent", systems.agent())]:
-        execute("strip", "-o", programs_directory / name, program)
-    shutil.copy(programs.helm() / "helm", programs_directory)
+    programs_directory = systems.write_programs(directory / "release/bin")
     shutil.copy(programs.kubernetes() / "kubectl", programs_directory)
     nginx = containers.nginx_image()
     nginx.layers.append({"nginx.conf": NGINX_CONFIGURATION, "var/lib/nginx/empty": b""})
     nginx.config["Cmd"] = ["nginx", "-e", "stderr", "-c", "/nginx.conf"]
     containers.write_layout(directory / "nginx", nginx)
     shutil.copytree(PROJECT / "packaging", directory / "release/packaging")
-    execute(PROJECT / "packaging/build-deb", programs_directory, PROJECT / "LICENSE", "0.1.0", directory,
-            env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"})
+    systems.write_packages(directory, programs_directory, "0.1.0")
 
 
 def run(test: Scenario):
