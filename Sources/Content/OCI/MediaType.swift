@@ -15,7 +15,6 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
     public static let empty = MediaType("application/vnd.oci.empty.v1+json")
     public static let bytes = MediaType("application/octet-stream")
 
-    public static let helmConfiguration = MediaType("application/vnd.cncf.helm.config.v1+json")
     public static let helmChart = MediaType("application/vnd.cncf.helm.chart.content.v1.tar+gzip")
 
     /// An OS image. It is the type of the artifact and of its only layer, which is written to a slot.

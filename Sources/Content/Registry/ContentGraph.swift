@@ -5,7 +5,7 @@ import OCI
 struct ContentGraph {
     private(set) var manifests: [(repository: Repository, digest: Digest, written: Timestamp)] = []
     private(set) var tags: [ContentRoots.Tag: Digest] = [:]
-    /// The manifests of OS images and Kubernetes images.
+    /// The manifests of OS images, Kubernetes images and agent images.
     private(set) var imageFiles: Set<Digest> = []
     /// For a blob or a manifest, what has to stay with it.
     private var edges: [Digest: [Digest]] = [:]

@@ -6,8 +6,8 @@ import X509
 
 /// Issues certificates. A CA is a value: its owner stores ``certificate`` and ``privateKey`` as files.
 ///
-/// The key is P-256 and leaves the process only as ``privateKey``. No certificate outlives the CA's own, and
-/// none may issue others.
+/// The key leaves the process only as ``privateKey``. Except for a cross-signed CA, no certificate outlives the CA's
+/// own, and none may issue others.
 public struct CertificateAuthority: Sendable {
     /// How far in the past the validity of a certificate starts, for peers whose clocks are behind.
     public static let backdating = Duration.seconds(300)

@@ -3,7 +3,8 @@ import Crypto
 import SwiftASN1
 import X509
 
-/// Signs ClusterRevisions and access tokens with Ed25519 (RFC 8032). Its description does not reveal the key.
+/// Signs with Ed25519 (RFC 8032): ClusterRevisions, access tokens, images and bundles, among others. Its description
+/// does not reveal the key.
 public struct Signer: Sendable, CustomStringConvertible {
     private let key: Certificate.PrivateKey
 

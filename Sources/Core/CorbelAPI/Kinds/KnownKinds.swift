@@ -22,10 +22,6 @@ extension ResourceRegistry {
         UsageHistory.definition,
     ]
 
-    private static let identityKinds: [ResourceDefinition] = [
-        User.definition, Team.definition, APIKey.definition, Session.definition, IdentityProvider.definition,
-    ]
-
     private static let coreKinds: [ResourceDefinition] = [
         Namespace.definition, Secret.definition, ConfigMap.definition, Event.definition, Lease.definition,
         CertificateSigningRequest.definition,
@@ -55,7 +51,7 @@ extension ResourceRegistry {
 
     /// The kinds that a hub serves.
     public static let hub = ResourceRegistry(
-        coreKinds + accessKinds + corbelKinds + clusterKinds + tenantKinds + identityKinds + discoveryKinds,
+        coreKinds + accessKinds + corbelKinds + clusterKinds + tenantKinds + Tenant.accountKinds + discoveryKinds,
         reviews: AccessReviews.definitions)
 
     /// The kinds that Corbel reads and writes at a site.

@@ -190,7 +190,7 @@ public struct OwnerReference: Sendable, Hashable {
             blockOwnerDeletion: isController)
     }
 
-    public var groupKind: GroupKind { GroupKind(GroupVersion(apiVersion: apiVersion)?.group ?? "", kind) }
+    public var groupKind: GroupKind { GroupKind(GroupVersion.group(ofAPIVersion: apiVersion), kind) }
 
     init(json: JSONValue) {
         self.init(

@@ -245,7 +245,7 @@ private func arrayIndex(_ token: String) -> Int? {
 }
 
 extension JSONValue {
-    fileprivate var elementCount: Int { arrayValue?.count ?? objectValue?.count ?? 0 }
+    var elementCount: Int { arrayValue?.count ?? objectValue?.count ?? 0 }
 
     fileprivate func value(at pointer: JSONPointer, _ failure: (String) -> StatusError) throws -> JSONValue {
         try pointer.tokens.reduce(self) { try $0.element($1, failure) }

@@ -173,7 +173,3 @@ public enum PartialObjectMetadata {
         ]
     }
 }
-
-extension JSONValue {
-    fileprivate var elementCount: Int { arrayValue?.count ?? objectValue?.count ?? 0 }
-}

@@ -138,7 +138,7 @@ public enum ObjectWriting {
     /// Whether the object has finalizers. A namespace has further ones in its spec, which block its removal until it is
     /// empty.
     private static func hasFinalizers(_ object: Unstructured) -> Bool {
-        let isNamespace = object.groupKind == GroupKind(APIGroup.core, "Namespace")
+        let isNamespace = object.groupKind == Namespace.groupKind
         let contentFinalizers = isNamespace ? object.json["spec", "finalizers"]?.arrayValue ?? [] : []
         return !object.finalizers.isEmpty || !contentFinalizers.isEmpty
     }

@@ -125,8 +125,9 @@ public struct HealthStatus: NestedObject {
         case restoreDrillFailed = "RestoreDrillFailed"
         /// No restore drill has passed in time.
         case restoreDrillOverdue = "RestoreDrillOverdue"
-        /// A Kubernetes certificate expires soon, and is not being renewed.
+        /// A CA of the cluster expires soon, and has to be rotated.
         case caExpires = "CAExpires"
+        /// A Kubernetes certificate expires soon, and is not being renewed.
         case certificateExpires = "CertificateExpires"
         /// A Kubernetes certificate has expired.
         case certificateExpired = "CertificateExpired"

@@ -70,8 +70,7 @@ public struct TenantName: Sendable, Hashable, Comparable, CustomStringConvertibl
     /// text that no namespace can be named, such as `..`.
     public static func isProject(_ namespace: String) -> Bool {
         let isName = namespace.utf8.allSatisfy { byte in
-            (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-                || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "-")
+            (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || byte.isDigit || byte == UInt8(ascii: "-")
         }
         return isName && !namespace.isEmpty && namespace != "kube-system" && !isSystemNamespace(namespace)
     }
