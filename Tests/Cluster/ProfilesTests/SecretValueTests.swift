@@ -13,7 +13,7 @@ struct SecretValueTests {
         let layer = ClusterRevision(json: ["spec": resolved.spec]).layers.last
         #expect(layer?.secretKeys == resolved.layerSecrets["web"]?.keys.sorted())
         return (layer?.manifests ?? []).map {
-            SecretPlaceholder.filling($0.json, with: resolved.layerSecrets["web"] ?? [:]).tree
+            SecretPlaceholder.filling($0.json, with: resolved.layerSecrets["web"] ?? [:])
         }
     }
 

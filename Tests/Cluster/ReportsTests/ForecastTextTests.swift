@@ -74,7 +74,6 @@ struct ForecastTextTests {
         let (words, change) = Self.verdicts[index]
         let text = ForecastText(update: update(change))
         #expect(text.sentence == "2m29s (2m9s to 2m54s), " + words)
-        #expect(text.isSafe == words.hasPrefix("safe"))
     }
 
     @Test("The remaining time counts from the host that finished last")

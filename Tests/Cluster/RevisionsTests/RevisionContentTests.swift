@@ -33,7 +33,7 @@ struct RevisionContentTests {
         #expect(revision.contentDigest == "sha256:ce4b2eb34d0b7c45676c8015c8a7d8970ce48267ee77389585fb05ca4862eb60")
     }
 
-    @Test("Placeholders of sensitive variables are filled, and missing ones are reported")
+    @Test("Placeholders of sensitive variables are filled, and those without a value stay")
     func fillsPlaceholders() {
         let tree: JSONValue = [
             "a": [
@@ -42,7 +42,6 @@ struct RevisionContentTests {
         ]
         #expect(SecretPlaceholder.variables(in: tree) == ["p", "q"])
         let filled = SecretPlaceholder.filling(tree, with: ["p": "1"])
-        #expect(filled.tree == ["a": [.string("u:1@\(SecretPlaceholder.text(for: "q"))"), "plain {{ x }}"]])
-        #expect(filled.missing == ["q"])
+        #expect(filled == ["a": [.string("u:1@\(SecretPlaceholder.text(for: "q"))"), "plain {{ x }}"]])
     }
 }

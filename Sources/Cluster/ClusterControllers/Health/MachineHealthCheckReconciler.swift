@@ -32,7 +32,7 @@ public struct MachineHealthCheckReconciler: Reconciler {
         let verdicts = targets.map { NodeVerdict($0, check, scope, now) }
         let failed = verdicts.filter(\.hasFailed)
         let isAllowed = failed.count * 2 <= targets.count || targets.count == 1
-        for verdict in verdicts { mark(verdict, isAllowed: isAllowed, scope, &decision) }
+        for verdict in verdicts { mark(verdict, isAllowed: isAllowed, &decision) }
         for delay in verdicts.compactMap(\.requeueAfter) { decision.requeue(after: delay) }
         if !isAllowed { decision.wait(tooManyUnhealthyWait(check, failed)) }
         var status = check
@@ -41,7 +41,7 @@ public struct MachineHealthCheckReconciler: Reconciler {
         return decision.outcome
     }
 
-    private func mark(_ verdict: NodeVerdict, isAllowed: Bool, _ scope: ClusterScope, _ decision: inout Decision) {
+    private func mark(_ verdict: NodeVerdict, isAllowed: Bool, _ decision: inout Decision) {
         var machine = verdict.machine
         if verdict.hasFailed, isAllowed {
             machine.annotations[Annotation.remediate] = ""

@@ -26,8 +26,7 @@ struct LayerManifest {
         object =
             names.isEmpty
             ? masked
-            : Self.prepared(
-                Unstructured(json: SecretPlaceholder.filling(manifest.json, with: values).tree), layer: layer)
+            : Self.prepared(Unstructured(json: SecretPlaceholder.filling(manifest.json, with: values)), layer: layer)
         key = object.key
         place = LayerPlan.place(of: key.kind)
         digest = Self.digest(of: masked.json.encoded)

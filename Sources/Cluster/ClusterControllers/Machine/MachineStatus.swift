@@ -15,7 +15,7 @@ struct MachineStatus {
         self.scope = scope
         self.now = now
         task = view.hostMachine?.task
-        taskStatus = task.flatMap { view.hostMachine?.status(of: $0) }
+        taskStatus = view.hostMachine?.currentTaskStatus
     }
 
     func write(into machine: inout Machine) {

@@ -186,9 +186,7 @@ public struct ClusterUpdateReconciler: Reconciler {
 
     /// Returns the wait for another update. Only one runs at a time, but a halted one does not block.
     private func blocker(of update: ClusterUpdate, _ scope: ClusterScope) -> Wait? {
-        let others = scope.snapshot.list(ClusterUpdate.self, namespace: scope.namespace).filter {
-            $0.clusterName == scope.name && $0.name != update.name && $0.isActive && $0.phase != .halted
-        }
+        let others = scope.updates.filter { $0.name != update.name && $0.isActive && $0.phase != .halted }
         return others.first.map {
             Wait(
                 .updateInProgress, "the update \($0.name) is \($0.phase.rawValue)", on: $0.key,
@@ -271,7 +269,7 @@ public struct ClusterUpdateReconciler: Reconciler {
         decision.update(changed, from: cluster)
     }
 
-    private func joiningWait(_ machine: HostMachine, _ context: RolloutContext) -> Wait {
+    private func joiningWait(_ machine: HostMachine) -> Wait {
         Wait(
             .hostJoining,
             "\(machine.hostName) is joining with the previous revision, and is updated afterwards",
@@ -287,7 +285,7 @@ public struct ClusterUpdateReconciler: Reconciler {
             // After the timeout, pause: the host may be off for weeks, and others have to be able to join meanwhile.
             let remaining = context.timeToJoin(joining)
             if let remaining { decision.requeue(after: remaining) } else { status.pause(now: context.now) }
-            return decision.wait(joiningWait(joining, context))
+            return decision.wait(joiningWait(joining))
         }
         guard cluster.annotation(Annotation.revision) == context.target.name else {
             if let wait = RolloutGates(context: context, hosts: context.hosts).content { return decision.wait(wait) }

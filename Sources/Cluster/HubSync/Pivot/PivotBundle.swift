@@ -73,7 +73,7 @@ public struct PivotBundle: Sendable, Hashable {
             copy.removeStatus()
             // Later values arrive over the link.
             copy.json["immutable"] = nil
-            // The link deletes the copy; the hub's finalizers would never be removed at the site.
+            // The hub's finalizers would never be removed at the site.
             copy.finalizers = []
             // An owner that does not move would be missing in what the site reports.
             copy.ownerReferences = []

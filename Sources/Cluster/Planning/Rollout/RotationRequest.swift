@@ -33,8 +33,7 @@ public struct RotationRequest: Sendable {
         var generation = reached.step == .complete ? cluster.caRotation.generation : reached.generation
         if reached.step == .complete, generation <= reached.generation {
             // The site still has the keys of a rotation that was reverted, and they may have been stolen since.
-            var options = ListOptions(namespace: namespace)
-            options.labelSelector = "\(WellKnown.clusterName)=\(name)"
+            let options = ListOptions(namespace: namespace, ofCluster: name)
             let revisions = try await client.list(ClusterRevision.groupKind, options).items
             generation = (revisions.map { ClusterRevision($0).settings.caRotation.generation }.max() ?? 0) + 1
         }

@@ -133,11 +133,9 @@ extension ChartRendering {
         func shown(_ text: String) -> String {
             secrets == .real ? text : secrets == .neutral ? MacroExpander.neutralText : MacroExpander.altering(text)
         }
-        var json = SecretPlaceholder.filling(object.json, with: entries.mapValues(shown)).tree
+        var json = SecretPlaceholder.filling(object.json, with: entries.mapValues(shown))
         if object.hasKind(Secret.groupKind), secrets != .real {
-            for (key, value) in SecretPlaceholder.filling(object.json["data"] ?? [:], with: entries).tree.stringMap
-                ?? [:]
-            {
+            for (key, value) in SecretPlaceholder.filling(object.json["data"] ?? [:], with: entries).stringMap ?? [:] {
                 json["data", key] = .string(shown(value.base64Decoded ?? value).base64Encoded)
             }
         }

@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// Users' requests for logs and restarts, which travel in the responses to a host's heartbeats.
+/// Users' requests for logs and restarts, which the hub pushes over a host's session.
 extension EdgeHost {
     /// Whether the hub accepts the host's heartbeats.
     public var receivesRequests: Bool { self.isApproved && !self.isRevoked }

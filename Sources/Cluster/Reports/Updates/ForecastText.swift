@@ -16,9 +16,6 @@ public struct ForecastText: Sendable {
         forecast = ForecastRecord(of: update, after: preflight)
     }
 
-    /// Whether the update is safe, as far as the forecast can tell.
-    public var isSafe: Bool { forecast?.isSafe == true }
-
     /// The forecast as one sentence, such as `2m29s (2m9s to 2m54s), safe; till/till: 1 of 2 pods stay ready, fewer
     /// than all for 40s`, or `nil` if there is none.
     public var sentence: String? {

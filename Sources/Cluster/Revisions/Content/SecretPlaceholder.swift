@@ -25,13 +25,10 @@ public enum SecretPlaceholder {
         }
     }
 
-    /// Returns the tree with placeholders replaced by values. A variable without a value keeps its placeholder, and is
-    /// listed in `missing`.
-    public static func filling(_ tree: JSONValue, with values: [String: String]) -> (tree: JSONValue, missing: [String])
-    {
-        let names = variables(in: tree)
-        if names.isEmpty { return (tree, []) }
-        let filled = map(tree) { text in
+    /// Returns the tree with placeholders replaced by values. A variable without a value keeps its placeholder.
+    public static func filling(_ tree: JSONValue, with values: [String: String]) -> JSONValue {
+        if variables(in: tree).isEmpty { return tree }
+        return map(tree) { text in
             pieces(of: text).map { piece in
                 switch piece {
                 case .text(let text): text
@@ -39,7 +36,6 @@ public enum SecretPlaceholder {
                 }
             }.joined()
         }
-        return (filled, names.filter { values[$0] == nil })
     }
 
     /// Returns a message for users with words in place of its placeholders.
