@@ -5,7 +5,7 @@ public import Effects
 /// Records every request that changes something or is denied, before its response is sent. The exceptions are a
 /// host's successful update of its own status, and routine requests.
 ///
-/// It precedes all other handlers, so that it sees both the client and the user that the client impersonates.
+/// It precedes impersonation, so that it sees both the client and the user that the client impersonates.
 public struct AuditHandler: RequestHandler {
     private let next: any RequestHandler
     private let log: AuditLog

@@ -125,7 +125,7 @@ public struct HostAuthorizer: Authorizer {
     }
 
     private func activeHost(_ host: HostIdentity, _ user: UserInfo) async throws -> EdgeHost? {
-        let key = EdgeHost.key(namespace: host.namespace, name: host.name)
+        let key = host.key
         guard let edgeHost = try await objects.find(key).map(EdgeHost.init(_:)), edgeHost.isAuthorized(as: user) else {
             return nil
         }

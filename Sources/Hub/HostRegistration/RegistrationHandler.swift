@@ -15,12 +15,13 @@ public import ResourceClient
 ///     GET  /registration/v1alpha1/session?cached=                      with the host's certificate
 ///     POST /registration/v1alpha1/heartbeat                            with the host's certificate
 ///     POST /registration/v1alpha1/response  {"id", "text"}             with the host's certificate
-///     POST /registration/v1alpha1/site    {"outcome", "address"}       with the host's certificate
+///     POST /registration/v1alpha1/site                                 with the host's certificate
 ///
 /// The first two give an approved host {"state", "namespace", "name", "certificate", "caBundle", "revisionKey"}. The
-/// host keeps the first `revisionKey` that it receives, and accepts only revisions that are signed with it. With
-/// "wait", the response to a host that is not approved is held until it is worth registering again. A session is a
-/// stream of `HubMessage`s. When its EdgeHost changes, a host requests its site properties, and gets {"assignment"?}.
+/// host keeps the first `revisionKey` that it receives until a `KeyAnnouncement` replaces it, and accepts only
+/// revisions that are signed with it. With "wait", the response to a host that is not approved is held until it is
+/// worth registering again. A session is a stream of `HubMessage`s. When its EdgeHost changes, a host requests its site
+/// properties, and gets {"assignment"?}.
 ///
 /// A token approves the host that presents it, unless the token says otherwise, and determines its namespace. The
 /// host may keep using the token after it has expired or was deleted, and its key identifies it if it has neither token

@@ -74,7 +74,7 @@ enum ReceiverPages {
     private static func creationForm(_ context: PageContext) async throws -> any Page {
         let form = context.form
         let projects = await context.projects(allowing: "create", AlertReceiver.self)
-        let choices = projects.map { Choice($0, TenantName.shortName($0)) }
+        let choices = Choice.projects(projects)
         let identity = HTML([
             form.select("project", "Project", choices, value: context.project ?? "", path: "metadata.namespace"),
             form.text("name", "Name", path: "metadata.name", isRequired: true),

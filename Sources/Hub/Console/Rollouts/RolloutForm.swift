@@ -9,7 +9,7 @@ enum RolloutForm {
     static func page(_ context: PageContext) async throws -> any Page {
         let form = context.form
         let projects = await context.projects(allowing: "create", FleetRollout.self)
-        let choices = projects.map { Choice($0, TenantName.shortName($0)) }
+        let choices = Choice.projects(projects)
         let clusters = HTML([
             form.select("project", "Project", choices, value: context.project ?? "", path: "metadata.namespace"),
             form.text("name", "Name", path: "metadata.name", isRequired: true),

@@ -36,8 +36,6 @@ struct PageContext: Sendable {
     var query: PageQuery { PageQuery(path: request.path, request.query) }
     /// The selected project, or all.
     var selectedProjects: [String] { project.map { [$0] } ?? projects }
-    /// The content of the session cookie.
-    var sessionToken: String? { SessionCookie.token(in: request.cookies) }
 
     /// Returns the path's segment for `:name` in the route's pattern.
     func parameter(_ name: String) -> String { parameters[name] ?? "" }

@@ -114,7 +114,7 @@ struct PlanView {
 
     private var newVariables: HTML {
         let rows = plan.variables.map { variable -> [HTML] in
-            let value = variable.to.map { HTML.code($0.stringValue ?? $0.encodedText) } ?? HTML.dash
+            let value = variable.to.map { HTML.code($0.plainText) } ?? HTML.dash
             return [HTML(text: variable.name), value, HTML(text: variable.profile)]
         }
         return Self.card("Variables", ["Variable", "Value", "Profile"], rows)

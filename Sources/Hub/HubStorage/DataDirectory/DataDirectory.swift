@@ -19,6 +19,9 @@ import YAML
 ///     audit/             the audit log
 ///     registry/          OCI content, unless it is in a bucket
 ///     uploads/           bundles that the console is receiving
+///     recordings/        the recordings of shells on hosts
+///     notifications/     bodies and CA bundles while they are being sent
+///     reserve/           the files of ``DiskReserve``
 ///     last-backup        when a backup last succeeded
 ///     migration-backups/ the store before each ``DataMigration``
 ///     backup-scratch/    while a backup is created or verified
