@@ -9,10 +9,8 @@ import unittest
 from pathlib import Path
 
 import test_import_images as importing
-from lab import programs
-from lab.cache import CACHE, cached
+from lab.shell import CORBEL
 
-CORBEL = os.environ.get("CORBEL") or Path(__file__).parents[2] / ".build/debug/corbel"
 # Runs a program in a mount namespace in which the directory $0 is a file system of 32 MiB.
 ON_SMALL_DISK = 'mount -n -t tmpfs -o size=32m tmpfs "$0"; exec "$@"'
 
@@ -40,8 +38,7 @@ class RegistryTests(unittest.TestCase):
                       "--write-out", "%{http_code}", *options, f"https://{self.address}/v2/default/app/{path}")
 
     def test_containerd_pushes_and_pulls(self):
-        root = cached(CACHE / "programs/containerd",
-                      lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False))
+        root = importing.debian_containerd()
         environment = os.environ | {"PATH": f"{root}/usr/bin:{os.environ['PATH']}", "CONTAINERD_SNAPSHOTTER": "native"}
         containerd = self.start("unshare", "--mount", "sh", "-ec", importing.CONTAINERD, env=environment)
         self.assertEqual(containerd.stdout.readline(), "ready\n")

@@ -84,8 +84,7 @@ extension Host {
                         throw UserFacingError("\(host.name) rejected the restart: \(reason)")
                     }
                 }
-                let text = "edgehost.corbel.dev/\(host.name) \(doesNotWait ? "restart requested" : "restarted")\n"
-                context.terminal.writeResult(options.output.render(host.withoutManagedFields, text: text))
+                context.report(doesNotWait ? "restart requested" : "restarted", host, options.output)
                 return 0
             }
         }

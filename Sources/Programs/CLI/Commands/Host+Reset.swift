@@ -35,8 +35,7 @@ extension Host {
                 if let reason = host.request(.reset)?.response, !reason.isEmpty {
                     throw UserFacingError("\(host.name) was not reset: \(reason)")
                 }
-                let text = "edgehost.corbel.dev/\(host.name) reset\n"
-                context.terminal.writeResult(options.output.render(host.withoutManagedFields, text: text))
+                context.report("reset", host, options.output)
                 return 0
             }
         }

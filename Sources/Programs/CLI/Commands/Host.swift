@@ -72,8 +72,7 @@ struct Host: ParsableCommand {
                     context.progress.event("approved the pairing code \(PairingCode(ofKey: digest))")
                 }
                 let final = waiting.doesNotWait ? host : try await wait(hostKey, client, context)
-                context.terminal.writeResult(
-                    options.output.render(final.withoutManagedFields, text: "edgehost.corbel.dev/\(name) approved\n"))
+                context.report("approved", final, options.output)
                 return 0
             }
         }

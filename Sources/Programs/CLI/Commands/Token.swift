@@ -112,9 +112,7 @@ struct Token: ParsableCommand {
                 let token = try await connection.client.amend(key) { token in
                     RegistrationToken(token).isRevoked ? nil : RegistrationToken.mergePatch { $0.isRevoked = true }
                 }
-                context.terminal.writeResult(
-                    options.output.render(
-                        token.withoutManagedFields, text: "registrationtoken.corbel.dev/\(id) revoked\n"))
+                context.report("revoked", RegistrationToken(token), options.output)
                 return 0
             }
         }

@@ -73,7 +73,7 @@ struct WaitVerifier {
         return "\(subject) does not exist"
     }
 
-    var snapshot: Snapshot { server == .hub ? world.hub.snapshot : world.sites[site].apiServer.snapshot }
+    var snapshot: Snapshot { world[server].snapshot }
 
     /// `subject`, parsed.
     var subjectKey: ObjectKey? {

@@ -225,7 +225,7 @@ extension SimulatedWorld {
         if reported != budget { sites[site].apiServer.put(reported, now: now) }
     }
 
-    /// Updates the status of an object that has no pods in this model.
+    /// Updates the status of a DaemonSet, Job or CustomResourceDefinition. Only a rehearsal's DaemonSets have pods.
     private mutating func step(_ object: Unstructured, at site: Int) {
         var reported = object
         reported.observedGeneration = object.generation

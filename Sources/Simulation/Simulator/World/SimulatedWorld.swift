@@ -292,7 +292,7 @@ struct SimulatedWorld: Sendable {
 
     /// Returns how the system that is booted on the host behaves.
     func behaviour(on host: Int) -> ImageBehaviour {
-        guard let digest = machines[host].disk.digest(of: machines[host].bootedSlot) else { return .panics }
+        guard let digest = machines[host].digest else { return .panics }
         return behaviour(of: digest, on: host)
     }
 
@@ -312,7 +312,7 @@ struct SimulatedWorld: Sendable {
         }
     }
 
-    /// Returns the cluster of a site as the hub knows it, and as the site does.
+    /// Returns the cluster of a site as the hub knows it; an empty one if the hub has none.
     func clusterAtHub(_ site: Int) -> EdgeCluster {
         hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
             ?? EdgeCluster(namespace: Self.namespace, name: sites[site].cluster)
