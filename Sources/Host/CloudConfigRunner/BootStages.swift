@@ -23,7 +23,7 @@ public struct BootStages: Sendable {
 
     let files: any FileStore
     let dataDirectory: String
-    var records = "/run/corbel/stages"
+    let records: String
 
     public init(files: any FileStore, dataDirectory: String, records: String = "/run/corbel/stages") {
         self.files = files

@@ -37,12 +37,10 @@ public struct HostStages: Sendable {
 
     /// Runs an install stage of a host's own user data.
     ///
-    /// - Parameters:
-    ///   - userData: The whole document, as ``HostUserData`` reads it.
-    ///   - root: The directory of the system that the steps change.
-    public func run(_ stage: StageName, userData: JSONValue, root: String = "/") async throws {
+    /// - Parameter userData: The whole document, as ``HostUserData`` reads it.
+    public func run(_ stage: StageName, userData: JSONValue) async throws {
         let source = StageSource(origin: .host, document: try HostUserData(userData).cloudConfig)
-        try await run(stage, from: [source], root: root)
+        try await run(stage, from: [source])
     }
 
     /// Runs a stage of the documents that the system was started with, and records the outcome for the host's health.
@@ -103,23 +101,23 @@ public struct HostStages: Sendable {
     }
 
     /// - Throws: ``HostFailure``, as `stageFailed` unless the task is cancelled.
-    func run(_ stage: StageName, from sources: [StageSource], root: String = "/") async throws {
+    func run(_ stage: StageName, from sources: [StageSource]) async throws {
         // Each OS image runs these stages for itself, so their files need not outlast it.
-        let runsInEachSlot = root == "/" && (stage == .reconcile || Self.standalone.contains(stage))
+        let runsInEachSlot = stage == .reconcile || Self.standalone.contains(stage)
         guard runsInEachSlot, sources.contains(where: { $0.hasSteps(in: stage) }) else {
-            return try await runSteps(stage, from: sources, root: root)
+            return try await runSteps(stage, from: sources)
         }
         try await SlotChanges(files: files, commands: commands).attributing(to: stage) {
-            try await runSteps(stage, from: sources, root: root)
+            try await runSteps(stage, from: sources)
         }
     }
 
-    private func runSteps(_ stage: StageName, from sources: [StageSource], root: String) async throws {
+    private func runSteps(_ stage: StageName, from sources: [StageSource]) async throws {
         for key in stage.keys {
             for source in sources {
                 do {
                     if key == stage.rawValue { try await runCloudInit(stage, of: source) }
-                    try await runner.run(stage, of: source.plan(under: key), root: root)
+                    try await runner.run(stage, of: source.plan(under: key))
                 } catch {
                     // A step that the agent's shutdown interrupts has not failed.
                     try Task.checkCancellation()

@@ -13,9 +13,7 @@ public struct StageRunner: Sendable {
     private let files: any FileStore
     private let commands: any CommandRunner
     private let logger: Logger
-    /// The directory of the system that steps change.
-    private var root = "/"
-    /// Whether that is the running system.
+    /// Whether the system that steps change is the running one.
     private var isBooted = true
 
     public init(files: any FileStore, commands: any CommandRunner, logger: Logger) {
@@ -24,13 +22,11 @@ public struct StageRunner: Sendable {
         self.logger = logger
     }
 
-    /// - Parameter root: The directory of the system that the steps change. They run in it by `chroot`.
     /// - Throws: ``HostFailure`` that names the stage and the first failed step that is not optional, or
     ///   `CancellationError`.
-    public func run(_ stage: StageName, of plan: StagePlan, root: String = "/") async throws {
+    public func run(_ stage: StageName, of plan: StagePlan) async throws {
         var runner = self
-        runner.root = root
-        runner.isBooted = root == "/" && !stage.isChroot
+        runner.isBooted = !stage.isChroot
         for step in plan.steps(for: stage) { try await runner.run(step, during: "stage \(stage.rawValue)") }
     }
 
@@ -78,10 +74,6 @@ public struct StageRunner: Sendable {
             "sh", action.arguments, workingDirectory: "/", input: action.input.expanded(with: values),
             timeout: StageAction.timeout)
         command.environment["HOME"] = "/root"
-        if root != "/" {
-            command.program = "chroot"
-            command.arguments = [root, "sh"] + action.arguments
-        }
         if !isBooted { command.environment[StageAction.chrootVariable] = "1" }
         do {
             return try await commands.run(command)

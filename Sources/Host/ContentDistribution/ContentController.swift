@@ -19,7 +19,7 @@ public struct ContentController: Sendable {
     let reported: @Sendable () async -> [String]
     let report: @Sendable (ContentStatus) async -> Void
     /// Whether even content outside the plan has to be kept, unless the disk is full.
-    var keepsAll: @Sendable () async throws -> Bool = { false }
+    let keepsAll: @Sendable () async throws -> Bool
     let time: any TimeSource
     let logger: Logger
 

@@ -22,7 +22,7 @@ public enum ContentItem: Sendable, Hashable, CustomStringConvertible {
         self = .image(repository, image.manifest)
     }
 
-    /// Creates the item of an OS image or a Kubernetes image, which share an area; `nil` if the digest is invalid.
+    /// Creates the item of an OS, Kubernetes or agent image, which share an area; `nil` if the digest is invalid.
     init?(hostImage digest: String) {
         guard let digest = Digest(digest) else { return nil }
         self = .blob(digest, .systems)

@@ -23,7 +23,7 @@ public struct ContentServers: Sendable {
     let effects: HostEffects
     let logger: Logger
     /// Returns whether this host reaches the hub, for its neighbours' ``HubProbe``.
-    var reachability: @Sendable () async -> HealthSignal = { .unknown }
+    let reachability: @Sendable () async -> HealthSignal
 
     public init(
         address: String, registration: HostRegistrationRecord, cache: ContentCache, site: SiteContentReader,

@@ -16,7 +16,7 @@ public struct NodeSpecification: Sendable, Hashable {
     public var role: HostPool.Role
     /// Whether this control-plane host runs only a member of the datastore.
     public var isWitness = false
-    /// The version without a leading `v`. The slot contains the binaries of this version.
+    /// The version without a leading `v`.
     public var kubernetesVersion: String
     /// The name or address at which clients reach the API server.
     public var endpointHost: String

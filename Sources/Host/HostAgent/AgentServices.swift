@@ -163,12 +163,10 @@ struct AgentServices: Sendable {
             SharedKeysController(executor: executor),
             KubernetesImageController(executor: executor) { [link] in await link.report?.running },
             AgentImageController(executor: executor, damaged: facts.agent.damagedImage) { [link] in await link.report },
-            SiteFinder(
-                registration: registration, effects: effects, hub: hub, directory: directory, access: access,
-                logger: logger),
+            SiteFinder(registration: registration, hub: hub, directory: directory, access: access, logger: logger),
             PivotImporter(
-                registration: registration, configuration: configuration, effects: effects, hub: hub, machine: link,
-                access: access, logger: logger),
+                registration: registration, configuration: configuration, hub: hub, machine: link, access: access,
+                logger: logger),
             Service("restore", preparer.run),
             RestoreDrillController(
                 namespace: registration.namespace, configuration: configuration, effects: effects,

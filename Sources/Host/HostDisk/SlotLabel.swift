@@ -23,7 +23,7 @@ struct SlotLabel: Sendable, Hashable {
         let line = Array("\(Self.header) \(SHA256Digest.hexadecimal(of: body))\n".utf8)
         let text = line + body + [UInt8(ascii: "\n")]
         precondition(text.count <= Self.blockSize, "the label does not fit into a block")
-        return text + [UInt8](repeating: 0, count: Self.blockSize - text.count)
+        return text.padded(to: Self.blockSize)
     }
 
     private var json: JSONValue {

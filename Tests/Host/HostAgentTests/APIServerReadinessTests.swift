@@ -62,8 +62,8 @@ struct APIServerReadinessTests {
         }
         let access = host.site
         let finder = SiteFinder(
-            registration: try await access.hub.register(), effects: host.effects, hub: access.hub,
-            directory: access.directory, access: access, logger: host.logger)
+            registration: try await access.hub.register(), hub: access.hub, directory: access.directory,
+            access: access, logger: host.logger)
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await host.run([finder]) }
             await host.time.waitForSleeper()

@@ -66,7 +66,7 @@ struct CloudConfigStepTests {
         }
     }
 
-    @Test("Secrets of user data are in no argument and no error, and a chroot stage runs in its root")
+    @Test("Secrets of user data are in no argument and no error, and a chroot stage knows that it is one")
     func keepsSecrets() async throws {
         let step: JSONValue = [
             "downloads": [["path": "/etc/a", "url": "https://example.com/hush"]], "environment": ["A": "hush"],
@@ -80,9 +80,9 @@ struct CloudConfigStepTests {
         try await files.makeDirectory("/var/log", mode: 0o755)
         let runner = StageRunner(files: files, commands: commands, logger: logger)
         let failure = await #expect(throws: HostFailure.self) {
-            try await runner.run(.afterInstallChroot, of: plan, root: "/mnt/new")
+            try await runner.run(.afterInstallChroot, of: plan)
         }
-        #expect(commands.lines.allSatisfy { $0.hasPrefix("chroot /mnt/new sh ") && !$0.contains("hush") })
+        #expect(commands.lines.allSatisfy { $0.hasPrefix("sh -c ") && !$0.contains("hush") })
         #expect(failure?.message.contains("hush") == false)
         #expect(files.texts[StageRunner.failureLog] == "login hush")
     }

@@ -60,8 +60,8 @@ struct PivotImportSiteTests {
             hostName: TestHost.name, address: TestHost.address, namespace: Self.namespace, owners: { [] },
             time: host.time, logger: host.logger)
         let importer = PivotImporter(
-            registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
-            hub: hub, machine: machine, access: host.site, logger: log.logger)
+            registration: try await hub.register(), configuration: host.configuration, hub: hub, machine: machine,
+            access: host.site, logger: log.logger)
         try await runTogether([
             { try await host.run([importer], logger: log.logger) },
             { [time = host.time] in await time.waitForSleeper() },

@@ -102,8 +102,8 @@ struct PivotImporterTests {
     ) async throws {
         let hub = hub ?? host.hub
         let importer = PivotImporter(
-            registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
-            hub: hub, machine: machine ?? Self.machine(of: host), access: host.site, logger: host.logger)
+            registration: try await hub.register(), configuration: host.configuration, hub: hub,
+            machine: machine ?? Self.machine(of: host), access: host.site, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try? await host.run([importer]) }
             #expect(await host.time.waitForSleepers(1))

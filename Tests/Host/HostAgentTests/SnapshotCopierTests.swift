@@ -56,7 +56,7 @@ struct SnapshotCopierTests {
         let hub = host.hub
         _ = try await hub.register()
         try await archives.save(SnapshotDestination(clusterName: "shop"))
-        let copier = SnapshotCopier(archives: archives, hub: hub, time: host.time, logger: host.logger)
+        let copier = SnapshotCopier(archives: archives, hub: hub, logger: host.logger)
         #expect(try await copier.copyAll() == false)
         #expect(
             try await archives.list().map { $0.failure }

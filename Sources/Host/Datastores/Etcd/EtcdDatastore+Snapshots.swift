@@ -3,7 +3,7 @@ import Distributions
 import Effects
 import HostStateMachine
 
-/// Snapshots are taken with etcdctl, which every control-plane slot contains.
+/// Snapshots are taken with etcdctl, which every control-plane host has.
 extension EtcdDatastore {
     /// The write throughput of a slow disk that etcd also uses, from which the timeouts follow.
     private static let minimumBytesPerSecond: Int64 = 1 << 20

@@ -199,7 +199,7 @@ extension SupervisedDistribution {
             HostStep("stop \(name)", .stopService(nodeService), mayFail: true),
             HostStep("remove all containers", .shell(removeContainers, timeout: Self.timeout), mayFail: true),
             HostStep("make containerd forget their pods", .restartService("containerd"), mayFail: true),
-            // This must succeed, or the next steps would remove the data of volumes.
+            // This must succeed, since the next steps leave alone what is still mounted.
             HostStep("unmount the volumes of pods", .shell(unmount, timeout: Self.timeout)),
         ]
         let directories = [dataDirectory, "/var/lib/kubelet", "/var/lib/cni", "/etc/kubernetes"]

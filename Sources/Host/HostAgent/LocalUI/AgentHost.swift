@@ -97,8 +97,8 @@ struct AgentHost: LocalHost {
         let server = LocalUIServer(
             host: self, directory: record.path(of: .localUI), files: effects.files, time: effects.time,
             random: effects.random, logger: logger)
-        let (address, isIPv6) = (configuration.address, configuration.address.contains(":"))
-        let url = "https://\(isIPv6 ? "[\(address)]" : address):\(port)"
+        let isIPv6 = configuration.address.contains(":")
+        let url = "https://\(SocketEndpoint(host: configuration.address, port: port))"
         // On all addresses, since a trial may change the host's own.
         try await server.run(on: isIPv6 ? "::" : "0.0.0.0", port: port) { fingerprint in
             state.change { $0.localUI = [ScreenFact("Local UI", url), ScreenFact("SHA-256", fingerprint)] }

@@ -48,7 +48,7 @@ public struct SnapshotController: Component {
     private var database: String { scratch + "/" + SnapshotArchive.database }
 
     public var copier: SnapshotCopier {
-        SnapshotCopier(archives: archives, hub: access.hub, time: effects.time, logger: logger)
+        SnapshotCopier(archives: archives, hub: access.hub, logger: logger)
     }
 
     public var interval: Duration? { Self.interval }

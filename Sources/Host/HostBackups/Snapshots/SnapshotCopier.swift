@@ -16,7 +16,6 @@ public struct SnapshotCopier: Component {
 
     let archives: HostSnapshots
     let hub: HubLink
-    let time: any TimeSource
     let logger: Logger
 
     public var interval: Duration?

@@ -62,7 +62,7 @@ public final class PartitionSlots: SlotStore {
             throw EffectError(.invalid, "the image \(image.version.prefix(64)) has an invalid description")
         }
         let slot = try await bootedSlot().other
-        guard isWriting.withLock({ isWriting in isWriting.exchange(with: true) == false }) else {
+        guard isWriting.withLock({ isWriting in exchange(&isWriting, with: true) == false }) else {
             throw EffectError(.busy, "slot \(slot.rawValue) is being written")
         }
         do {
@@ -104,13 +104,5 @@ public final class PartitionSlots: SlotStore {
 
     private func open(_ slot: Slot, for access: DeviceAccess) async throws -> any BlockDevice {
         try await devices.open(path(of: slot), for: access)
-    }
-}
-
-extension Bool {
-    /// Replaces the value, and returns the old one.
-    fileprivate mutating func exchange(with value: Bool) -> Bool {
-        defer { self = value }
-        return self
     }
 }

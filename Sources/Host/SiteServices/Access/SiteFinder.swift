@@ -16,7 +16,6 @@ public struct SiteFinder: Component {
     private static let interval = Duration.seconds(5)
 
     let registration: HostRegistrationRecord
-    let effects: HostEffects
     let hub: HubLink
     let directory: SiteDirectory
     let access: SiteAccess
@@ -25,11 +24,10 @@ public struct SiteFinder: Component {
     public var interval: Duration? = Self.searchInterval
 
     public init(
-        registration: HostRegistrationRecord, effects: HostEffects, hub: HubLink, directory: SiteDirectory,
-        access: SiteAccess, logger: Logger
+        registration: HostRegistrationRecord, hub: HubLink, directory: SiteDirectory, access: SiteAccess,
+        logger: Logger
     ) {
         self.registration = registration
-        self.effects = effects
         self.hub = hub
         self.directory = directory
         self.access = access

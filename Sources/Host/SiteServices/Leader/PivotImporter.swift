@@ -19,7 +19,6 @@ public struct PivotImporter: Component {
 
     let registration: HostRegistrationRecord
     let configuration: AgentConfiguration
-    let effects: HostEffects
     let hub: HubLink
     let machine: MachineLink
     let access: SiteAccess
@@ -35,12 +34,11 @@ public struct PivotImporter: Component {
     var failure: (any Error)?
 
     public init(
-        registration: HostRegistrationRecord, configuration: AgentConfiguration, effects: HostEffects, hub: HubLink,
-        machine: MachineLink, access: SiteAccess, logger: Logger
+        registration: HostRegistrationRecord, configuration: AgentConfiguration, hub: HubLink, machine: MachineLink,
+        access: SiteAccess, logger: Logger
     ) {
         self.registration = registration
         self.configuration = configuration
-        self.effects = effects
         self.hub = hub
         self.machine = machine
         self.access = access

@@ -23,7 +23,7 @@ public actor MachineLink {
     private let owners: Owners
     private let time: any TimeSource
     private let logger: Logger
-    /// Wakes ``deliverNews()``. Several updates in the meantime become one delivery.
+    /// Wakes ``deliverChanges()``. Several updates in the meantime become one delivery.
     private let changes: AsyncStream<Void>
     private let changeContinuation: AsyncStream<Void>.Continuation
 
