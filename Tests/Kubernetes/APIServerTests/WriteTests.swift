@@ -94,6 +94,14 @@ struct WriteTests {
         #expect((response.status, response.causes) == (422, ["type"]))
     }
 
+    @Test("A patch cannot change the type of an object", arguments: ["kind", "apiVersion"])
+    func patchKeepsType(field: String) async throws {
+        let server = try await Server()
+        #expect(await server.send("POST", maps, ["metadata": ["name": "a"]]).status == 201)
+        let patch = JSONValue([field: "Secret"])
+        #expect(await server.send("PATCH", maps + "/a", patch, type: "application/merge-patch+json").status == 400)
+    }
+
     @Test("Only built-in kinds may omit their type")
     func onlyBuiltInKindsMayOmitType() async throws {
         let server = try await Server()

@@ -107,6 +107,7 @@ final class ResourceService: Sendable {
         let hasResourceVersion = body["metadata", "resourceVersion"]?.stringValue != nil
         return try await change(target, context, hasResourceVersion: hasResourceVersion) { old in
             let patched = try type.patch(old, with: body, definition: target.definition)
+            try target.definition.requireType(patched)
             try target.requireName(of: patched)
             let admitted = try target.definition.admit(patched, context.validation, duplicates: context.duplicateFields)
             return Change(object: admitted.object, warnings: admitted.warnings)
