@@ -147,6 +147,8 @@ extension OwnershipIndex {
 
     private func state(of reference: OwnerReference, for node: OwnershipNode) -> OwnerState {
         guard servedKinds.contains(reference.groupKind) else { return .present }
+        // As in Kubernetes, a cluster-scoped object is never collected for naming a namespaced owner.
+        if node.key.namespace.isEmpty, nodes[reference.uid]?.key.namespace.isEmpty == false { return .present }
         guard let owner = owner(reference, of: node) else {
             return unreadable.contains { $0.kind == reference.groupKind } ? .present : .gone
         }

@@ -133,6 +133,9 @@ struct GarbageCollectionTests {
         #expect(Self.actions(for: [elsewhere, dependent], servedKinds: [Self.kind]) == gone)
         elsewhere.key = Self.key("renamed")
         #expect(Self.actions(for: [elsewhere, dependent], servedKinds: [Self.kind]) == gone)
+        var clusterScoped = dependent
+        clusterScoped.key = Self.key("b", "")
+        #expect(Self.actions(for: [Self.node("a"), clusterScoped], servedKinds: [Self.kind]).isEmpty)
     }
 
     @Test(
