@@ -11,8 +11,9 @@ public enum IntOrPercent: Sendable, Hashable {
     public init?(_ json: JSONValue?) {
         if let count = json?.intValue, count >= 0 {
             self = .count(count)
-        } else if let text = json?.stringValue, text.hasSuffix("%"), let percent = Int(text.dropLast()), percent >= 0 {
-            self = .percent(percent)
+        } else if let text = json?.stringValue, text.hasSuffix("%"), let percent = Int32(text.dropLast()), percent >= 0
+        {
+            self = .percent(Int(percent))
         } else {
             return nil
         }

@@ -251,7 +251,10 @@ extension Resource {
 
 extension Unstructured {
     /// The number of pods that a workload should have.
-    var replicas: Int { (kind == "DaemonSet" ? status["desiredNumberScheduled"] : spec["replicas"])?.intValue ?? 1 }
+    var replicas: Int {
+        // A rehearsal gets this number from a user's chart, and must not exhaust the hub's memory.
+        min(1000, (kind == "DaemonSet" ? status["desiredNumberScheduled"] : spec["replicas"])?.intValue ?? 1)
+    }
 
     /// Whether a budget of its namespace covers the pods of a workload.
     func isCovered(by budget: PodDisruptionBudget) -> Bool {
