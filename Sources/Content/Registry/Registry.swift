@@ -92,7 +92,9 @@ public struct Registry: ContentStore {
     /// - Throws: `notFound` if a blob is missing, and `badRequest` if it has another size than the manifest states.
     public func writeManifest(_ manifest: ImageManifest, tag: String?, in repository: Repository) async throws {
         for blob in manifest.blobs {
-            guard let size = try await size(ofBlob: blob.digest, in: repository) else {
+            guard try await retain(blob.digest, in: repository),
+                let size = try await size(ofBlob: blob.digest, in: repository)
+            else {
                 throw StatusError(.notFound, "the manifest refers to the blob \(blob.digest): push that first")
             }
             guard size == blob.size else {
