@@ -74,15 +74,10 @@ final class HostContent: Sendable {
             HostMachine.self, namespace: host.namespace, name: ObjectName.machine(host.name, of: cluster.name))
         let target = machine?.hostName == host.name ? machine?.task?.target : nil
         if target?.hasImage(name) == true { return true }
-        let isUsed = try await history(of: cluster, for: edgeHost) { revision in
+        return try await history(of: cluster, for: edgeHost) { revision in
             if revision.hostState.hasImage(name) { return true }
             if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
             return try await images(of: revision, contain: requested)
-        }
-        guard !isUsed, cluster.isRestored else { return isUsed }
-        // The site may be running an update that was created after the backup.
-        return try await !client.list(ClusterRevision.self, namespace: host.namespace).contains {
-            $0.hasLayerContent(name)
         }
     }
 

@@ -32,10 +32,16 @@ struct ImageBandwidthTests {
         _ = try await client.create(Namespace(name: "default"), by: "test")
         for name in ["shop-1", "shop-2"] {
             var cluster = EdgeCluster.sample(name)
-            // While the hub does not know what a site runs, its hosts may download every image.
-            cluster.annotations = ["corbel.dev/restored": "2026-01-01T00:00:00Z"]
             if name == "shop-1" { cluster.downloadRate = own }
-            _ = try await client.create(cluster, by: "test")
+            var revision = ClusterRevision(namespace: "default", name: "\(name)-1")
+            revision.spec = [
+                "clusterName": .string(name), "epoch": 1, "sequence": 1, "distribution": "kubeadm", "layers": [],
+                "kubernetesVersion": "1.34.0",
+                "os": ["pack": "os", "version": "1.0.0", "image": .string("os@" + Self.digest)],
+            ]
+            cluster = try await client.create(cluster, by: "test")
+            cluster.latestRevision = try await client.create(revision, by: "test").name
+            _ = try await client.updateStatus(cluster, by: "test")
         }
         var uids: [String: String] = [:]
         for (name, cluster) in [("till-1", "shop-1"), ("till-2", "shop-1"), ("till-3", "shop-2")] {

@@ -290,7 +290,7 @@ struct RegistryAccessTests {
         #expect(await images(of: till) == [2, 3, 4, 5], "a site cannot claim the revision of another cluster")
         let mark: JSONValue = ["metadata": ["annotations": ["corbel.dev/restored": "2026-01-01T00:00:00Z"]]]
         _ = try await client.patch(key, .merge, mark, subresource: nil, options)
-        #expect(await images(of: till) == Array(1...9), "the site may be ahead of the backup")
+        #expect(await images(of: till) == [2, 3, 4, 5], "a restore of the hub opens nothing")
     }
 
     @Test("A host gets the images that its cluster has run, and those that aborted updates have left on other hosts")
