@@ -27,6 +27,7 @@ extension RestoredCluster {
             part.copyField(\.userDataFrom, from: cluster)
             part.network?.dynamicDNS = cluster.network?.dynamicDNS
             part.copyField(\.siteProperties, from: cluster)
+            part.copyField(\.backup, from: cluster)
         }
         // A provider's settings decide where the hub sends its credentials, and which names the site may register.
         part.copyField(\.infrastructure, from: cluster)
