@@ -30,6 +30,7 @@ struct PlacementHandler: RequestHandler {
     private func host(of user: UserInfo) async throws -> String {
         guard let identity = HostIdentity(user), identity.namespace == HubPlacement.project,
             let host = try await client.find(EdgeHost.self, namespace: identity.namespace, name: identity.name),
+            host.isApproved, !host.isRevoked,
             Set(identity.user(uid: host.installationUID).groups).isSubset(of: user.groups)
         else {
             throw StatusError(.forbidden, "only the hosts of the project \(HubPlacement.project) may use this path")
