@@ -64,7 +64,10 @@ public struct SiteGateway: RequestHandler {
         case ("hosts", 1) where isPost: return try await connect(request, to: rest[0], of: host)
         case ("recordings", 0...1) where request.method == "GET":
             try await require("get", "shell", of: host, for: request.user)
-            return try await recordings.response(of: host, name: rest.first, before: request.parameter("before"))
+            let project = try await client.find(Namespace.self, namespace: "", name: host.namespace)
+            return try await recordings.response(
+                of: host, name: rest.first, since: project?.creationTimestamp ?? time.now,
+                before: request.parameter("before"))
         case ("pods", 3) where isPost && ["log", "exec"].contains(rest[2]):
             let pod = Pod.key(namespace: rest[0], name: rest[1])
             return try await rest[2] == "log" ? log(of: pod, request, at: site()) : shell(in: pod, request, at: site())

@@ -89,6 +89,17 @@ struct GatewayTests {
         #expect(try await post("hosts/default/cp1/shell").hasPrefix("403 "))
     }
 
+    @Test("Recordings from before a project was created are not listed")
+    func hidesEarlierRecordings() async throws {
+        try await files.makeDirectory("/recordings/default/cp1", mode: 0o700)
+        for year in ["1999", "2999"] {
+            try await files.writeDurably("/recordings/default/cp1/\(year)-01-01T000000Z-a.cast", [], mode: 0o600)
+        }
+        let request = APIRequest(method: "GET", path: "/sites/v1alpha1/recordings/default/cp1", user: ada)
+        let list = try await text(of: gateway.handle(request))
+        #expect(list.contains("2999") && !list.contains("1999"), "\(list)")
+    }
+
     @Test(
         "A shell is recorded, only its host can serve it, and it ends without input",
         arguments: ["time", "policy", "role"])

@@ -48,16 +48,19 @@ public struct ShellRecordings: Sendable {
             "version": 2, "width": 80, "height": 24, "timestamp": .integer(now.microseconds / 1_000_000),
             "title": .string(user),
         ]
-        let path = "\(folder)/\(now.rfc3339.filter { $0 != ":" })-\(id.prefix(8)).cast"
+        let path = "\(folder)/\(Self.prefix(for: now))-\(id.prefix(8)).cast"
         try await files.append(path, header.encoded + [UInt8(ascii: "\n")], mode: 0o600)
         return ShellRecording(path: path, files: files, time: time)
     }
 
     /// Responds with a recording or, without a name, with `{"items": [{"name", "user", "start", "bytes"}]}`.
     ///
-    /// - Parameter before: The list starts after the recording with this name.
-    func response(of host: ObjectKey, name: String?, before: String?) async throws -> APIResponse {
-        let all = try await recordings(below: folder(of: host)).sorted { $0.path > $1.path }
+    /// - Parameters:
+    ///   - since: When the project was created. Earlier recordings belong to a deleted project of the same name.
+    ///   - before: The list starts after the recording with this name.
+    func response(of host: ObjectKey, name: String?, since: Timestamp, before: String?) async throws -> APIResponse {
+        let all = try await recordings(below: folder(of: host)).filter { $0.entry.name >= Self.prefix(for: since) }
+            .sorted { $0.path > $1.path }
         if let name {
             guard let (path, entry) = all.first(where: { $0.entry.name == name }) else {
                 throw StatusError(.notFound, "this hub has no recording \(name) of \(host.name)")
@@ -81,6 +84,8 @@ public struct ShellRecordings: Sendable {
         }
         return .document(.init(body: JSONValue.object(["items": .array(items)]).encoded))
     }
+
+    private static func prefix(for start: Timestamp) -> String { start.rfc3339.filter { $0 != ":" } }
 
     private func folder(of host: ObjectKey) -> String { "\(directory)/\(host.namespace)/\(host.name)" }
 
