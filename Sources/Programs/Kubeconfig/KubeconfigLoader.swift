@@ -149,7 +149,10 @@ public struct KubeconfigLoader: Sendable {
     /// The hub's account can write its kubeconfig, which root reads by default. So that file may neither run a program
     /// nor have another file sent to a server.
     static func requireHarmless(_ context: KubeconfigFile.Context) throws {
-        guard [context.userFile, context.clusterFile].contains(KubeconfigLocation.ofService) else { return }
+        // The path may be relative, or lead through a link.
+        let service = KubeconfigLocation.ofService.split(separator: "/").suffix(2)
+        let names = [context.userFile, context.clusterFile].map { $0.split(separator: "/").filter { $0 != "." } }
+        guard names.contains(where: { $0.suffix(2) == service }) else { return }
         let namesFile = [context.caBundle, context.certificate, context.privateKey].contains {
             if case .file = $0 { true } else { false }
         }

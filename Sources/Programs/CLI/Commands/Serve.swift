@@ -203,6 +203,9 @@ struct Serve: AsyncParsableCommand, Sendable {
             throw ValidationError("--store-ca-key: is required with both --on-host and --store, and only then")
         }
         if let store { try etcd.validate(store, option: "--store") }
+        guard store != nil || etcd.caFile == nil && etcd.certificate == nil else {
+            throw ValidationError("--store-ca and --store-cert: can only be used with --store")
+        }
     }
 
     /// From one second, for tests, to a week, for a link that is rarely up.

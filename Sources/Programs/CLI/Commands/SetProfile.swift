@@ -75,7 +75,7 @@ struct SetProfile: TerminalCommand {
         _ change: ProfileChange, to clusters: [EdgeCluster], _ connection: Connection
     ) async throws -> ApplyReport {
         var report = ApplyReport()
-        for cluster in clusters {
+        for (index, cluster) in clusters.enumerated() {
             do {
                 report.applied.append(try await change.apply(to: cluster, with: connection.client))
             } catch let error as StatusError {
@@ -83,7 +83,12 @@ struct SetProfile: TerminalCommand {
                 report.failed.append(
                     FailedObject(object: Unstructured(cluster), failure: UserFacingError(diagnosing: problem)))
                 // The remaining clusters would fail in the same way.
-                if error.isTransient { break }
+                guard error.isTransient else { continue }
+                report.failed += clusters.dropFirst(index + 1).map {
+                    let skipped = UserFacingError("\($0.name) was not tried", hint: "run the command again")
+                    return FailedObject(object: Unstructured($0), failure: skipped)
+                }
+                break
             }
         }
         return report

@@ -14,7 +14,7 @@ struct ProcessTerminal: Terminal {
 
     var isTTY: Bool { isatty(STDERR_FILENO) == 1 }
 
-    var isInteractive: Bool { isTTY && isatty(STDIN_FILENO) == 1 }
+    var isInteractive: Bool { isatty(STDIN_FILENO) == 1 }
 
     var columns: Int {
         var size = winsize()
