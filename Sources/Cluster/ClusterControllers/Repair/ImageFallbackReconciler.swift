@@ -40,7 +40,7 @@ public struct ImageFallbackReconciler: Reconciler {
         guard let cluster = scope.cluster, !cluster.isDeleting, scope.hasWorkloadAPI else { return .done }
         let hosts = scope.hostMachines.filter { $0.role == .controlPlane && $0.hasJoined && !$0.isDeleting }
         // The control plane may reach the hub through a worker.
-        let isCutOff = !scope.hostMachines.contains { $0.imageAtHub == $0.running?.osDigest }
+        let isCutOff = !scope.hostMachines.contains { $0.imageAtHub != nil && $0.imageAtHub == $0.running?.osDigest }
         let marked = hosts.first { $0.annotation(Annotation.imageFallback) != nil }
         guard let host = marked ?? (isCutOff ? hosts.first { $0.previousSystem != nil } : nil) else { return .done }
         var decision = Decision()

@@ -38,6 +38,7 @@ public struct NameAliases: Sendable {
             var pool = pool
             if pool.has(\.hosts) { pool.hosts = pool.hosts.compactMap { hosts[$0] } }
             pool.spares = pool.spares.compactMap { hosts[$0] }
+            pool.witness = pool.witness.flatMap { hosts[$0] }
             return pool
         }
         if let limits = cluster.updateLimits { copy.updatePolicy = UpdatePolicy(json: limits) }
