@@ -1,7 +1,7 @@
 import APIServer
 import CorbelAPI
 
-/// Validates the name of a tenant, and rejects its deletion while it has machines.
+/// Validates the name of a tenant, and rejects its deletion while it has machines or snapshots.
 struct TenantAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [Tenant.groupKind]
     let usage: TenantUsage
@@ -22,9 +22,15 @@ struct TenantAdmission: AdmissionPlugin {
         }
         let clusters = try await usage.count(.clusters, of: tenant)
         let hosts = try await usage.count(.hosts, of: tenant)
-        guard clusters + hosts > 0 else { return }
-        throw StatusError.conflict(
-            resource, object.name,
-            "it still has clusters (\(clusters)) or hosts (\(hosts)); delete its clusters, and then its hosts")
+        guard clusters + hosts == 0 else {
+            throw StatusError.conflict(
+                resource, object.name,
+                "it still has clusters (\(clusters)) or hosts (\(hosts)); delete its clusters, and then its hosts")
+        }
+        let snapshots = try await usage.objectCount(EtcdSnapshot.definition, of: tenant)
+        guard snapshots == 0 else {
+            throw StatusError.conflict(
+                resource, object.name, "it still has snapshots of deleted clusters (\(snapshots)); delete them first")
+        }
     }
 }

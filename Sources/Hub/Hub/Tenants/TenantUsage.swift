@@ -26,7 +26,7 @@ struct TenantUsage: Sendable {
         return count
     }
 
-    private func objectCount(_ definition: ResourceDefinition, of tenant: TenantName) async throws -> Int {
+    func objectCount(_ definition: ResourceDefinition, of tenant: TenantName) async throws -> Int {
         var count = try await store.count(definition, startingWith: tenant.namespace(ofProject: ""))
         guard tenant == .default else { return count }
         // The namespaces of `default` have no prefix, so those of all tenants were counted.
