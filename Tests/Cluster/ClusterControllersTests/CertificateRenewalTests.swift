@@ -97,6 +97,20 @@ import Testing
         #expect(world.site.log.count == log, "a request causes only one renewal")
     }
 
+    @Test("A host with a wrong clock does not renew", arguments: [-400 * 86_400, 3600])
+    func waitsForClock(offset: Int) {
+        var world = world([:])
+        world.site.change(HostMachine.self, "edge-a") { [now = world.now] in
+            $0.certificates = HostCertificates(expires: now + Self.day * 20, name: "apiserver")
+            $0.clock = ClockStatus { $0.hubOffset = offset }
+        }
+        world.run(rounds: 10)
+        #expect(requested(world) == [])
+        world.site.change(HostMachine.self, "edge-a") { $0.clock = nil }
+        world.run(rounds: 30)
+        #expect(requested(world) == ["a"])
+    }
+
     @Test("A renewal requested for later waits until then")
     func waitsForRenewAfter() {
         var world = world(["a": 300, "b": 300, "c": 300])

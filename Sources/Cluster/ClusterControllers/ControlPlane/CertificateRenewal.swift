@@ -26,6 +26,8 @@ struct CertificateRenewal {
     private static let maxDelay = Duration.seconds(86_400)
     /// How long a renewing host may be unreachable before the other hosts continue without it.
     private static let gracePeriod = Duration.seconds(300)
+    /// The seconds by which kubeadm backdates a certificate.
+    private static let toleratedClockOffset: UInt = 300
 
     private let scope: ClusterScope
     private let term: LeadershipTerm
@@ -114,6 +116,13 @@ struct CertificateRenewal {
 
     /// Returns a reason to postpone the renewal, or `nil` if there is none.
     private func reasonToPostpone(of host: Host) -> Wait? {
+        let offsets = [host.machine.clock?.siteOffset, host.machine.clock?.hubOffset].compactMap(\.self)
+        if offsets.contains(where: { $0.magnitude >= Self.toleratedClockOffset }) {
+            return Wait(
+                .clockSkew, "\(host.name) would date its new certificates by a clock that is wrong",
+                on: host.machine.key,
+                unblockedBy: "its clock agrees with those of the site and the hub (docs/how-to/keep-time.md)")
+        }
         if let wait = scope.controlPlaneBudget(now: now).verdict(on: .renewCertificates, of: host.name).wait {
             return wait
         }

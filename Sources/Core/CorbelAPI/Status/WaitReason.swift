@@ -212,6 +212,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case renewingCertificates = "RenewingCertificates"
     /// A host has failed to renew its Kubernetes certificates.
     case certificateRenewalFailed = "CertificateRenewalFailed"
+    /// A host's clock differs too much from the others for the host to renew its certificates.
+    case clockSkew = "ClockSkew"
 
     // MARK: Layers
 
