@@ -59,6 +59,20 @@ import Testing
         #expect((world.hostPhases["b"] == "Prepared") == row.stops, "\(world.hostPhases)")
     }
 
+    @Test("No host is drained in the first seconds of a kube-proxy")
+    func waitsForServiceProxy() {
+        var (world, pod) = (updating(with: [.failingKubeProxy(on: "w")]), Pod.failingKubeProxy(on: "w"))
+        pod.labels = ["k8s-app": "kube-proxy"]
+        pod.becomeReady()
+        pod.json["status", "conditions"] = nil
+        pod.set(Condition(.ready, .isTrue, reason: .ready), now: world.now)
+        world.site.put(pod)
+        world.run(rounds: 1)
+        #expect(world.messages(of: "SystemPodStarting") == ["b is not updated yet: kube-proxy-w has just started"])
+        world.run { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed)
+    }
+
     @Test("The wait names pod, host and reason, and the update continues when the pod recovers")
     func continuesAfterRecovery() {
         var pod = Pod.failingKubeProxy(on: "w")

@@ -225,6 +225,7 @@ struct Rollout {
                     waiveSystemPods(on: host, &decision)
                 }
                 if wait.reason == .probeFailed { decision.requeue(after: ProbeGate.interval) }
+                if wait.reason == .systemPodStarting { decision.requeue(after: .seconds(2)) }
                 decision.wait(wait)
             case .takeDown:
                 hasStarted = true

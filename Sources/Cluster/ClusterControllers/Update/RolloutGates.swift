@@ -12,6 +12,8 @@ struct RolloutGates {
     let context: RolloutContext
     let hosts: [HostRollout]
 
+    private static let proxyStartTime = Duration.seconds(15)
+
     private var scope: ClusterScope { context.scope }
 
     func verdict(on host: HostRollout) -> Verdict {
@@ -22,9 +24,9 @@ struct RolloutGates {
     /// Returns the wait before `host`, or `nil` if it may proceed.
     func wait(before host: HostRollout) -> Wait? {
         if host.needsRepair(by: context.update) { return order(of: host).wait }
-        return order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait ?? probes(before: host)
-            ?? turn(of: host) ?? context.missingContent ?? skew(of: host) ?? images(before: host) ?? content
-            ?? systemPods(before: host)
+        if let wait = order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait { return wait }
+        if let wait = probes(before: host) ?? turn(of: host) ?? context.missingContent ?? skew(of: host) { return wait }
+        return images(before: host) ?? content ?? systemPods(before: host) ?? serviceProxy(before: host)
     }
 
     /// The control plane goes first, one host at a time, and workers wait until all of it is done.
@@ -130,6 +132,23 @@ struct RolloutGates {
             return runsPods && !other.isDisrupted && other.absence == nil
         }
         return unready.map { context.wait(for: $0, so: "\(host.host) is not updated yet") }
+    }
+
+    /// kube-proxy has no readiness probe. Until it has synchronised, it keeps sending requests to the pods that a drain
+    /// evicts, and an upgrade of the control plane restarts it on every node.
+    private func serviceProxy(before host: HostRollout) -> Wait? {
+        guard !host.isDisrupted, !context.update.approval.ignoresSystemPods else { return nil }
+        let started = scope.snapshot.list(Pod.self, namespace: "kube-system").first { pod in
+            guard pod.label("k8s-app") == "kube-proxy", pod.isReady,
+                let since = pod.condition(.ready)?.lastTransitionTime
+            else { return false }
+            return since <= context.now && context.now < since + Self.proxyStartTime
+        }
+        return started.map {
+            Wait(
+                .systemPodStarting, "\(host.host) is not updated yet: \($0.name) has just started", on: $0.key,
+                unblockedBy: "the pod has been ready for \(Self.proxyStartTime.goNotation)")
+        }
     }
 
     /// Enforces Kubernetes' version skew policy between this host's target and what the other hosts run.

@@ -169,6 +169,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case volumeSnapshotNotReady = "VolumeSnapshotNotReady"
     /// A system pod, such as kube-proxy, is not ready.
     case systemPodNotReady = "SystemPodNotReady"
+    /// kube-proxy has started seconds ago, and may not have synchronised yet.
+    case systemPodStarting = "SystemPodStarting"
     /// A host is transferring the datastore's leadership.
     case movingLeader = "MovingLeader"
     /// A host is saving a snapshot of the datastore.
