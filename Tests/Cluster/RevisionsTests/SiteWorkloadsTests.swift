@@ -83,6 +83,19 @@ struct SiteWorkloadsTests {
         #expect(check.findings.allSatisfy { $0.host == "a" && $0.message.contains("shop/till") })
     }
 
+    @Test("The drain of the only replica of CoreDNS has a warning", arguments: [["1"], ["1", "1"]])
+    func warnsOfDNS(cores: [String]) {
+        let template = site(Case(testDescription: "", cores: cores, findings: []))
+        let pods = template.pods.map { original in
+            var pod = original
+            (pod.namespace, pod.labels["k8s-app"]) = ("kube-system", "kube-dns")
+            return pod
+        }
+        var check = DrainCheck(of: SiteWorkloads(nodes: template.nodes, pods: pods, budgets: [], volumes: []))
+        check.drain("a", isLeaving: false)
+        #expect(check.findings.map { $0.reason } == (cores.count == 1 ? [.dnsInterrupted] : []))
+    }
+
     @Test("Sites that differ only in the names of hosts and pods are rehearsed alike")
     func dropsNames() {
         let reports = [("a", "b", "x"), ("c", "d", "y")].map { first, second, suffix in

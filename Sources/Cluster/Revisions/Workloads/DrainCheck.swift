@@ -49,6 +49,7 @@ struct DrainCheck {
                 // An operator decides for itself whether its pod gets a successor, and where.
                 guard !pod.isFromOperator else { continue }
             }
+            reportIfOnlyDNSServer(pod, on: host)
             pods[index].nodeName = destination(of: pod, from: host, isLeaving: isLeaving)
             if pods[index].nodeName == nil, pod.controllerReference != nil { waiting.append(index) }
         }
@@ -57,6 +58,14 @@ struct DrainCheck {
         } else {
             for index in waiting { pods[index].nodeName = host }
         }
+    }
+
+    private mutating func reportIfOnlyDNSServer(_ pod: Pod, on host: String) {
+        guard pod.servesDNS, pods.count(where: \.servesDNS) == 1 else { return }
+        report(
+            .warns, .dnsInterrupted, about: pod.key, on: host,
+            "the drain of \(host) interrupts the cluster's DNS, whose only replica runs there",
+            remedy: "at the site, run `kubectl scale -n kube-system deployment/coredns --replicas=2`")
     }
 
     // MARK: Budgets
@@ -155,6 +164,10 @@ struct DrainCheck {
 }
 
 extension Pod {
+    fileprivate var servesDNS: Bool {
+        namespace == "kube-system" && ["kube-dns", "coredns"].contains(label("k8s-app") ?? "")
+    }
+
     /// The VirtualMachineInstance that the pod runs, as `namespace/name`.
     fileprivate var virtualMachine: String? {
         guard runsVirtualMachine, let owner = controllerReference else { return nil }

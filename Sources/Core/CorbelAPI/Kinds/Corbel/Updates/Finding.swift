@@ -100,6 +100,8 @@ public struct Finding: NestedObject {
         case drainBlocked = "DrainBlocked"
         /// A drain deletes a pod that no controller replaces.
         case podNotReplaced = "PodNotReplaced"
+        /// A drain evicts the only replica of the cluster's DNS.
+        case dnsInterrupted = "DNSInterrupted"
         /// A virtual machine on a host that goes down is not live-migrated: it stops, or blocks the drain.
         case virtualMachineNotMigrated = "VirtualMachineNotMigrated"
         /// The site has not reported its workloads, so only those of the layers are checked.
