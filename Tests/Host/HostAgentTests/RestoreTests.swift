@@ -22,6 +22,7 @@ struct RestoreTests {
         "namespaces/kube-system", "namespaces/till", "secrets/edge/shop-password", "secrets/till/shop-a-bootstrap",
         "configmaps/edge/shop-layer-cni", "pods/kube-system/kube-proxy-x7k2p", "pods/till/cache-a",
         "leases/till/cache", "cluster.x-k8s.io/clusters/edge/shopping", "cluster.x-k8s.io/clusters/till/shop",
+        "cluster.x-k8s.io/clusters/edge/shop-apps", "cluster.x-k8s.io/machines/edge/shop-apps-1",
         "apiextensions.k8s.io/customresourcedefinitions/edgeclusters.corbel.dev",
     ]
     /// More than one transaction can remove.

@@ -27,6 +27,13 @@ public struct ObsoleteKeys: Sendable {
         // The API server stores Nodes under their former name.
         let hosts = names(below: "minions/")
         let configs = names(below: "\(APIGroup.bootstrap)/\(HostConfig.definition.plural)/\(namespace)/")
+        // Users may have Cluster API objects of their own, even of a cluster whose name starts like this one's.
+        let others = names(below: "\(APIGroup.cluster)/\(Cluster.definition.plural)/\(namespace)/")
+            .filter { $0.hasPrefix("\(cluster)-") }
+        func isOfCluster(_ name: String) -> Bool {
+            func isDerived(from owner: String) -> Bool { name == owner || name.hasPrefix("\(owner)-") }
+            return isDerived(from: cluster) && (configs.contains(name) || !others.contains(where: isDerived))
+        }
         let secrets = Set(configs.filter(isOfCluster).map { ObjectName.bootstrapSecret($0) })
         return keys.filter { key in
             let parts = key.dropFirst(Self.root.count).split(separator: "/").map(String.init)
@@ -45,7 +52,4 @@ public struct ObsoleteKeys: Sendable {
             }
         }
     }
-
-    /// Users may have Cluster API objects of their own.
-    private func isOfCluster(_ name: String) -> Bool { name == cluster || name.hasPrefix("\(cluster)-") }
 }
