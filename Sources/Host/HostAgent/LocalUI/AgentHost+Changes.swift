@@ -24,7 +24,7 @@ extension AgentHost {
             await state.value.link?.announceReboot()
             state.change { $0.restart = .machine }
         case .reset(let isForced):
-            if let report = await state.value.link?.report, report.booted != report.committed {
+            if await state.value.link?.report?.isOnTrial == true {
                 throw StatusError(.conflict, "A new OS image is on trial. Wait until it is committed or rolled back.")
             }
             if !isForced { try await checkDowntime() }

@@ -19,7 +19,7 @@ struct ClusterExit: Sendable {
     /// - Throws: ``HostFailure`` if the host cannot be reset now.
     func start(id: String, restore: String? = nil) async throws {
         guard let report = await machine.report else { throw HostFailure(.unavailable, "its agent is still starting") }
-        guard report.booted == report.committed else {
+        guard !report.isOnTrial else {
             throw HostFailure(.unavailable, "a new OS image is on trial; wait until it is committed or rolled back")
         }
         var request: JSONValue = ["id": .string(id)]

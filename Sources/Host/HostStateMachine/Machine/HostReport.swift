@@ -18,6 +18,8 @@ public struct HostReport: Sendable, Hashable {
     public var repair: HostTaskStatus?
     /// The digest of the booted image while the host reaches the hub; `nil` keeps the value in the status.
     public var imageAtHub: String?
+    /// Whether the booted slot is on trial. After the boot loader has fallen back, it is neither that nor committed.
+    public var isOnTrial = false
 
     /// The slots, as the API shows them.
     public var slotStatus: SlotStatus {

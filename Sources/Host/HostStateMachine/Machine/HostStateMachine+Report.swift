@@ -47,7 +47,7 @@ extension HostStateMachine {
             slots: world.slots, failedImages: record.failedImages, fencingToken: record.fencingToken,
             bootID: world.bootID,
             certificates: certificates.reported, outage: reportedOutage(world), repair: repairStatus,
-            imageAtHub: reachesHub ? world.slots[world.booted]?.digest : nil)
+            imageAtHub: reachesHub ? world.slots[world.booted]?.digest : nil, isOnTrial: world.isOnTrial)
     }
 
     private func reportedOutage(_ world: World) -> HostOutage? {
