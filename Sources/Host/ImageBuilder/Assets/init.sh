@@ -113,8 +113,8 @@ supervise_trial() {
 ! grep -q hung_task_panic=1 /proc/cmdline || supervise_trial
 
 grow_data() { grow_partition && resize2fs "$data_device" > /dev/null 2>&1; }
-# Only a new host has this file: the agent removes it when it has written its configuration.
-if [ -e "$data/installer-user-data.json" ] && [ ! -e "$data/agent.json" ]; then
+# Only a new host has this file: the agent removes it once its configuration names a hub.
+if [ -e "$data/installer-user-data.json" ]; then
     grow_data || warn "cannot grow $data_device to the end of its disk"
     corbel-agent cidata "$data" || warn "the site's user data (cidata) is not used"
 fi
