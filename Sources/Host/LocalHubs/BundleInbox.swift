@@ -45,6 +45,7 @@ public struct BundleInbox: Sendable {
         let part = "\(directory)/\(SHA256Digest.hexadecimal(of: Array("\(size) \(chunk.file)".utf8))).part"
         var stored = Int64(try await files.entry(at: part)?.size ?? 0)
         if chunk.offset == stored, !bytes.isEmpty {
+            if stored == 0, !isBackup { _ = try await keyFiles() }
             if stored == 0 { try await makeRoom(for: size) }
             try await files.append(part, bytes, mode: 0o600)
             stored += Int64(bytes.count)
@@ -61,7 +62,6 @@ public struct BundleInbox: Sendable {
     }
 
     private func makeRoom(for size: Int64) async throws {
-        _ = try await keyFiles()
         try await files.makeDirectory(directory, mode: 0o700)
         for entry in try await files.list(directory) where entry.name.hasSuffix(".part") {
             try await files.remove("\(directory)/\(entry.name)")

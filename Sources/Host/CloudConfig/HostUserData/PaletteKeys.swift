@@ -54,7 +54,7 @@ struct PaletteKeys {
             "the RegistrationToken decides whether a host is approved"
         ),
         (["site.clusterId", "site.clusterName"], "name the host in a pool of its EdgeCluster"),
-        (["site.remoteShell"], "there is no remote shell"),
+        (["site.remoteShell"], "the role host-shell allows shells, and the local UI can forbid them on a host"),
     ]
 
     private mutating func readFields(of object: JSONValue, at path: String) {
