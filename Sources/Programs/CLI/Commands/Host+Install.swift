@@ -158,7 +158,8 @@ private struct InstallRun: Sendable {
         guard !hasKey || isConfirmed else {
             throw UserFacingError(
                 "\(name) is installed, and its disk may have the last copy of some data",
-                hint: "to erase it, pass --confirm \(name)")
+                hint: "to erase it, pass --confirm \(name). If that disk has left the machine, revoke the host and "
+                    + "choose a new name instead: Kubernetes would keep accepting the certificates on the disk")
         }
         guard hasMAC || isRestarted else {
             throw UserFacingError(
