@@ -57,6 +57,12 @@ public struct ApprovalGate: Sendable {
         let forecast = ForecastRecord(of: update, after: preflight)
         if let forecast, !forecast.isUnsafe { return nil }
         if let finding = forecast?.findings.first(where: { $0.severity != .warns }) { return finding.message }
+        // A cluster whose only control-plane host goes down is never safe. The user has approved that downtime.
+        if let forecast, update.plan.downtime != nil, forecast.ending == .completes,
+            !forecast.faultScenarios.contains(where: { $0.ending == .violatesAnInvariant })
+        {
+            return nil
+        }
         return "its forecast is \(ForecastText(update: update, after: preflight).sentence ?? "missing")"
     }
 }

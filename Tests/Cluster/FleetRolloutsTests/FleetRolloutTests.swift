@@ -98,6 +98,17 @@ struct FleetRolloutTests {
         #expect(step == expected)
     }
 
+    @Test("Approved downtime covers the dangers of a single control-plane host", arguments: [true, false])
+    func approvesDowntime(isAnnounced: Bool) {
+        var fleet = TestFleet(spec: ["downtime": true])
+        if isAnnounced { fleet[update: "a"].spec["plan", "downtime"] = "one host" }
+        fleet[update: "a"].spec["forecast", "faultScenarios"] = [
+            ["scenario": "HostStaysDown", "ending": "Waits", "apiAvailable": false, "text": "a does not come back"]
+        ]
+        let step = fleet.run()
+        #expect(step == (isAnnounced ? "a UpdateInProgress" : "b UpdateInProgress"))
+    }
+
     @Test(
         "Only a recent, empty vector lets the rollout continue",
         arguments: [
