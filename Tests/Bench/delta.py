@@ -4,6 +4,7 @@ tools. Run it as root.
 Usage: delta.py CORBEL AGENT"""
 
 import json
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -14,7 +15,7 @@ from lab import programs
 
 RELEASE = "bookworm"
 UPDATES = [f"{RELEASE}-security", f"{RELEASE}-updates"]
-KUBERNETES = ["1.33.2", "1.33.4"]
+KUBERNETES = ["1.34.0", "1.34.3"]
 PACKAGE_LIST = Path(__file__).parents[2] / "packaging/recipes/debian-packages"
 # Those of the recipe `debian-12`, without the groups for storage products.
 GROUPS = {"base", "kubernetes", "dns", "machine", "kernel"}
@@ -112,8 +113,9 @@ def debian(corbel: str, program: str, scratch: Path):
 
 def kubernetes(corbel: str, scratch: Path):
     for version in KUBERNETES:
-        (scratch / version).mkdir()
-        run(corbel, "image", "kubernetes", "--from", programs.kubernetes(version), "--version", version,
+        for source in [programs.kubernetes(version), programs.etcd()]:
+            shutil.copytree(source, scratch / version / "programs", dirs_exist_ok=True)
+        run(corbel, "image", "kubernetes", "--from", scratch / version / "programs", "--version", version,
             "--out", scratch / version / "image", "--no-push")
     compare(f"Kubernetes {' to '.join(KUBERNETES)}, without container images", corbel,
             *(scratch / version for version in KUBERNETES))

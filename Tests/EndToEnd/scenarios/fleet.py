@@ -25,7 +25,9 @@ def run(test: Scenario):
 
     def has_traffic():
         months = get(test, "timelines", CLUSTERS[2]).get("traffic", [])
-        return sum(month["downloadedBytes"] for month in months) > systems.kubernetes().image.stat().st_size, months
+        # The hub records whole megabytes, and a host does not download a chunk twice.
+        share = sum(month["downloadedBytes"] for month in months) / systems.kubernetes().image.stat().st_size
+        return 0.99 < share < 1.1, months
 
     test.expect("the hub has recorded what the slow site has downloaded", has_traffic)
 
