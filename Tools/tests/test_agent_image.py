@@ -95,7 +95,8 @@ class AgentImageTests(unittest.TestCase):
 
     def test_a_restart_does_not_extend_the_timeout(self):
         self.put_on_trial("one")
-        self.start("sh", "-c", "until [ -s /run/corbel-agent/deadline ]; do :; done", timeout=1)
+        self.start("sh", "-c", "until [ -s /run/corbel-agent/deadline ]; do :; done")
+        self.inside("sed", "-i", "s/.*/0/", "/run/corbel-agent/deadline")
         self.assertEqual([self.start("sleep", "infinity")[0], self.start()[0]], ["one", "os"])
 
     def test_the_watchdog_ends_a_trial(self):
