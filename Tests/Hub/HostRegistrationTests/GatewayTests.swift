@@ -119,9 +119,11 @@ struct GatewayTests {
             String(repairing: try await files.read("/recordings/default/cp1/\(recording.name)", limit: 4096)).contains(
                 #""o","root@cp1#"]"#))
 
+        // Otherwise the first check could end the shell, and nothing would ever sleep.
+        await site.hub.clock.waitForSleeper()
         if ending == "policy" { try await allowShells(false) }
         if ending == "role" { permissions.subresources.withLock { $0 = [] } }
-        await site.hub.clock.advance(by: .seconds(ending == "time" ? 60 : 2), withSleepers: 1)
+        site.hub.clock.pass(.seconds(ending == "time" ? 60 : 2))
         // A user without the role receives nothing more.
         #expect(try await shown.hasSuffix(["time": "is up.\r\n", "policy": "to true.\r\n"][ending] ?? "root@cp1#"))
         #expect(try await typed == "")
