@@ -31,8 +31,4 @@ extension Snapshot {
         else { return nil }
         return all.first { target.systemImages.contains(where: $0.blocks) }
     }
-
-    func systemImage(of update: ClusterUpdate) -> String? {
-        self.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)?.osImage
-    }
 }

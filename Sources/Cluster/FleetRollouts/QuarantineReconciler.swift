@@ -42,9 +42,8 @@ public struct QuarantineReconciler: Reconciler {
         if primary == ClusterUpdate.groupKind, !object.isRestored {
             decision.update(held(ClusterUpdate(object), in: snapshot), from: object)
         }
-        if let image = rollbacks(in: object, snapshot).first?.image,
-            let quarantine = newQuarantine(of: image, in: key.namespace, snapshot)
-        {
+        for image in Set(rollbacks(in: object, snapshot).map { $0.image }).sorted() {
+            guard let quarantine = newQuarantine(of: image, in: key.namespace, snapshot) else { continue }
             decision.create(quarantine)
             let message = "\(quarantine.message); \(quarantine.remedy)"
             decision.recordEvent(EventDraft(about: object, .warning, reason: "ImageQuarantined", message: message))
@@ -93,8 +92,14 @@ public struct QuarantineReconciler: Reconciler {
         }
         let update = ClusterUpdate(object)
         let failed = update.hostStatuses.filter { $0.phase == .reverted && $0.cause == .host }.map { $0.name }
-        guard !failed.isEmpty, let image = snapshot.systemImage(of: update) else { return [] }
+        guard !failed.isEmpty,
+            let target = snapshot.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
+        else { return [] }
         let cluster = EdgeCluster.key(namespace: update.namespace, name: update.clusterName)
-        return update.repavedHosts.filter { failed.contains($0) }.map { (host: $0, image: image, reporter: cluster) }
+        return update.repavedHosts.filter { failed.contains($0) }.map { name in
+            let host = snapshot.get(EdgeHost.self, namespace: update.namespace, name: name)
+            let ownImage = host?.inventory.architecture == .arm64 ? target.arm64OSImage : nil
+            return (host: name, image: ownImage ?? target.osImage, reporter: cluster)
+        }
     }
 }

@@ -40,6 +40,24 @@ struct QuarantineTests {
         #expect([fleet[update: "c"].isPaused, fleet[update: "d"].isPaused] == [false, true])
     }
 
+    @Test("Rollbacks of ARM64 hosts count against the image for ARM64")
+    func distinguishesArchitectures() {
+        var fleet = TestFleet(["a", "b", "c"])
+        let image = "os:2-arm64@sha256:" + String(repeating: "a", count: 64)
+        for var revision in fleet.snapshot.list(ClusterRevision.self) {
+            revision.arm64OSImage = image
+            fleet.snapshot.insert(Unstructured(revision))
+        }
+        for (name, architecture) in [("a", Architecture.arm64), ("b", .amd64), ("c", .arm64)] {
+            var host = EdgeHost(namespace: "shops", name: name)
+            host.inventory.architecture = architecture
+            fleet.snapshot.insert(Unstructured(host))
+            rollBack(name, in: &fleet)
+        }
+        fleet.run()
+        #expect(fleet.snapshot.list(ImageQuarantine.self).map { $0.image } == [image])
+    }
+
     @Test("One site cannot quarantine an image, however many hosts it reports")
     func needsTwoReporters() {
         var fleet = TestFleet()
