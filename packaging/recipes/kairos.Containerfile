@@ -11,3 +11,7 @@ RUN apt-get update \
         "linux-headers-$(ls /usr/lib/modules | sort -V | tail -n 1)" dracut gcc make \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
     && rm -r /var/lib/apt/lists/*
+# Ubuntu blocks the drivers of watchdogs, without which a system that hangs is not restarted.
+RUN for driver in $(find /usr/lib/modules -path '*/drivers/watchdog/*.ko*' -printf '%f\n'); do \
+        find /usr/lib -path '*/modprobe.d/blacklist_linux*.conf' -exec sed -i "/^blacklist ${driver%%.*}\$/d" {} +; \
+    done
