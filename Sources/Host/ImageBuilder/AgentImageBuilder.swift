@@ -14,10 +14,16 @@ public struct AgentImageBuilder: Sendable {
     /// - Throws: `invalid` if it is no agent that runs on this machine and that can be replaced in its turn.
     public init(program: String, commands: any CommandRunner) async throws {
         let output = try? await commands.run(Command(program, AgentRelease.arguments)).output
-        guard let release = AgentRelease(output: String(repairing: output ?? [])), release.has(.agentImages) else {
+        guard let release = AgentRelease(output: String(repairing: output ?? [])) else {
             throw EffectError(
                 .invalid,
-                "\(program) is no corbel-agent for this machine's architecture, or is too old for agent images")
+                "`\(program) version` prints no version: name a corbel-agent that is built for this machine")
+        }
+        guard release.has(.agentImages) else {
+            throw EffectError(
+                .invalid,
+                "\(program) has the version \(release.version), which cannot be replaced by an agent image: "
+                    + "name a later agent")
         }
         self.program = program
         self.release = release

@@ -5,6 +5,7 @@ import Effects
 import EffectsLinux
 import ImageBuilder
 import ImageFormat
+import KubeClient
 import Reports
 
 extension ImageCommand {
@@ -53,8 +54,12 @@ extension ImageCommand {
             let file = out ?? "agent-\(header.tag).img"
             let path = context.absolute(file)
             if try await context.files.exists(path) {
-                throw UserFacingError("\(file) exists already", hint: "remove it, or name a new file with --out")
+                throw UserFacingError(
+                    "\(file) exists already",
+                    hint: "publish it with `corbel image push \(file)`, remove it, or name a new file with --out")
             }
+            // Without this, a wrong kubeconfig would leave a file that makes the next attempt fail.
+            if !noPush { _ = try await context.connected(options) { try await $0.client.document("/version") } }
             let writer = ImageWriter(
                 header: header, path: path, key: try await context.signer(key), files: context.files,
                 commands: SubprocessRunner()

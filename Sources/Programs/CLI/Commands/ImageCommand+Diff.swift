@@ -28,6 +28,7 @@ extension ImageCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let seed = try await ImageFile.read(at: context.absolute(old), files: context.files)
             let image = try await ImageFile.read(at: context.absolute(new), files: context.files)
+            for file in [seed, image] { try await file.verifyContent() }
             let delta = try await ImageDelta(to: image, from: [seed.bytes])
             let bytes = try await patch(to: image, from: seed, delta, context)?.fetchedBytes ?? delta.fetchedBytes
             let json: JSONValue = [
