@@ -1,4 +1,4 @@
 /// The version of the project's programs.
 public enum CorbelVersion {
-    public static let current = "0.1.0-rc.1"
+    public static let current = "0.1.0"
 }

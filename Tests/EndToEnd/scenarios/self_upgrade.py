@@ -74,7 +74,8 @@ def upgrade_hub(test: Scenario, hosts: list[Host]):
     hub.stop()
     hub.program = CORBEL
     hub.start()
-    test.say(f"the hub was {before}, and is {hub.api.get('/version/corbel')['version']}")
+    after = hub.api.get("/version/corbel")["version"]
+    test.check("the hub states another version", before != after, f"{before}, then {after}")
     for host in hosts:
         test.expect(f"the new hub reaches {host.name}", lambda: (bool(hub.corbel("host", "logs", host.name)), ""))
     test.expect("the cluster passes its check", lambda: (
