@@ -157,7 +157,8 @@ struct RootTree: Sendable {
         return try resolve(parent) + path.dropFirst(parent.count)
     }
 
-    private static func parent(of path: String) -> String {
+    /// Returns the directory of a path; empty for the root.
+    static func parent(of path: String) -> String {
         String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
     }
 }

@@ -22,12 +22,13 @@ struct AgentInstallerTests {
             let tools = RequiredTools(commands: SubprocessRunner())
             let tree = RootTree(directory: root, files: LinuxFiles(), tools: tools)
             let installer = AgentInstaller(root: root, files: LinuxFiles(), commands: FileCommands()) { _ in }
-            let listing = Command("sh", ["-c", "find . ! -type d -printf '%p %s\\n' | sort"], workingDirectory: root)
+            let script = "find . -type d -print -o -printf '%p %s\\n' | sort"
+            let listing = Command("sh", ["-c", script], workingDirectory: root)
             func install(at path: String?, _ userData: JSONValue?) async -> String? {
                 try? await installer.install("/bin/true", at: path, userData: userData, trustedKeys: [])
             }
             let userData: JSONValue = ["corbel": ["name": "till"]]
-            try await tree.makeDirectory("/run/systemd/system")
+            for path in ["/run/systemd/system", "/var/lib"] { try await tree.makeDirectory(path) }
             #expect(await install(at: nil, userData) == nil)
             for part in SystemRequirement.agentMode.flatMap(\.parts) {
                 let directory = part.hasSuffix(".service") ? "/usr/lib/systemd/system" : "/usr/bin"

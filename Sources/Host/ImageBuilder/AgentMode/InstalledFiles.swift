@@ -4,7 +4,8 @@ import Effects
 /// installation and a removal can both be interrupted and repeated.
 struct InstalledFiles {
     let tree: RootTree
-    /// Has the file `list`, and the former content of the files below `originals`.
+    /// Has the file `list`, and the former content of the files below `originals`. In the list, a directory that did
+    /// not exist ends with a slash.
     let directory: String
 
     private var list: String { "\(directory)/list" }
@@ -27,15 +28,25 @@ struct InstalledFiles {
         guard !known.contains(path) else { return }
         try await tree.makeDirectory(directory)
         try await copy(path, to: original(of: path))
-        let text = (known + [path]).joined(separator: "\n") + "\n"
+        var (added, parent) = ([path], RootTree.parent(of: path))
+        while !parent.isEmpty, try await !tree.has(parent) {
+            added.append(parent + "/")
+            parent = RootTree.parent(of: parent)
+        }
+        let text = (known + added).joined(separator: "\n") + "\n"
         try await tree.files.writeDurably(tree.resolve(list), Array(text.utf8), mode: 0o644)
     }
 
     /// Returns each path to what it was, and forgets it.
     func restore() async throws {
-        for path in try await paths() {
+        let known = try await paths()
+        for path in known where !path.hasSuffix("/") {
             try await tree.remove(path)
             try await copy(original(of: path), to: path)
+        }
+        // A directory stays if someone else has put a file into it.
+        for path in known.filter({ $0.hasSuffix("/") }).sorted(by: >).map({ String($0.dropLast()) }) {
+            if try await tree.names(in: path).isEmpty { try await tree.remove(path) }
         }
         // First, since a list without its originals would remove what has just been restored.
         try await tree.remove(list)
