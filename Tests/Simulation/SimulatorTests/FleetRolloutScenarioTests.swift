@@ -18,10 +18,16 @@ struct FleetRolloutScenarioTests {
         #expect(!needsUser)
     }
 
+    @Test("A restored hub pauses the rollout until a user resumes it")
+    func pausesAfterRestore() throws {
+        let isResumed = try run(["at 200s backup", "at 300s restore"]).contains("resumes the fleet rollout")
+        #expect(isResumed)
+    }
+
     @Test("A bad image halts the rollout, and is quarantined")
     func haltsOnBadImage() throws {
         let trace = try run(["image 2.0.0 panics"])
-        let found = ["resumes the halted fleet rollout", "releases a quarantined image"].map { trace.contains($0) }
+        let found = ["resumes the fleet rollout", "releases a quarantined image"].map { trace.contains($0) }
         #expect(found == [true, true])
     }
 }

@@ -31,12 +31,14 @@ extension SimulatedWorld {
         startHub()
     }
 
-    /// Does what the waits advise: accepts the failures of a halted rollout, and releases quarantined images.
+    /// Does what the waits advise: resumes a rollout that has halted or that a restore has paused, and releases
+    /// quarantined images.
     mutating func unblockFleet() {
-        if let rollout = openRollout, rollout.phase == .halted {
-            log("a user resumes the halted fleet rollout")
+        if let rollout = openRollout, [.halted, .paused].contains(rollout.phase) {
+            log("a user resumes the fleet rollout")
             hub.change(FleetRollout.self, namespace: Self.namespace, name: rollout.name, now: now) {
-                $0.maxFailures = rollout.count(.failed)
+                $0.maxFailures = max($0.maxFailures, rollout.count(.failed))
+                $0.isPaused = false
             }
         }
         for quarantine in hub.snapshot.list(ImageQuarantine.self) where !quarantine.isReleased {
