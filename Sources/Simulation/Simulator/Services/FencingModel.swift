@@ -138,7 +138,7 @@ struct FencingModel: ServiceModel {
                 hosts.count { isUnreachable($0, now) } * 2 <= hosts.count, "a minority fences nobody", "\(name) was")
             let isAlone = !hosts.contains { $0.isBeingFenced && isTainted(store.get(Node.self, name: $0.name)) }
             run.require(isAlone, "one host is fenced at a time", "\(name) is the second")
-            (hosts[index].mayWrite, hosts[index].isBeingFenced) = (false, true)
+            (hosts[index].mayWrite, hosts[index].isBeingFenced) = (false, hosts[index].volumes > 0)
         } else if order.isOn, !hosts[index].isOn {
             hosts[index].unreachableUntil = run.end(after: .seconds(20) ... .seconds(200))
         }
