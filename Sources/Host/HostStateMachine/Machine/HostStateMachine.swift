@@ -170,7 +170,7 @@ public struct HostStateMachine: Sendable {
     var isLeavingCluster: Bool { spec?.task.map { $0.type == .reset && !isForeign($0) } ?? false }
 
     /// Whether the next decision depends on health, so that the agent should check it often.
-    public var wantsHealth: Bool { record.current?.clock != nil }
+    public var wantsHealth: Bool { record.current?.clock != nil || record.current?.step == .switchingAgent }
 
     /// Handles one event and returns the actions to perform, as one ordered batch.
     public mutating func handle(_ event: HostEvent, at moment: HostMoment) -> [HostAction] {
