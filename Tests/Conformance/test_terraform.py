@@ -171,7 +171,8 @@ def test_a_profile_in_use_is_replaced(hub, new_kubectl, namespace, tmp_path):
     """The cluster also has inputs that are null, and one that is unknown until the apply."""
     tofu = Tofu(tmp_path)
     spec = SPEC | {
-        "profiles": ["${module.profile.reference}"], "update": {"timeZone": None, "drainTimeout": None},
+        "profiles": [*SPEC["profiles"], "${module.profile.reference}"],
+        "update": {"timeZone": None, "drainTimeout": None},
         "variables": {"unset": None, "late": "${terraform_data.late.output}"}}
     profile = PROFILE | {"profileName": "web", "version": "${var.release}"}
     tofu.configure(
