@@ -8,7 +8,7 @@ import Testing
 
 @testable import CLI
 
-@Suite("corbel image kubernetes")
+@Suite("corbel image kubernetes, agent and diff")
 struct ImageBuildTests {
     /// Small fake programs, since the real ones take 200 MB. The lab builds its images from the real ones.
     private static let sources = #"""
@@ -30,22 +30,36 @@ struct ImageBuildTests {
         openssl genpkey -algorithm ed25519 -out a.key
         """#
 
+    /// Programs that state a version as an agent does. The scenario `self-upgrade` uses the real agent.
+    private static let agents = #"""
+        agent() {
+            printf '#!/bin/sh\necho %s\n' "'{\"version\": \"$2\", \"capabilities\": [$3]}'" > $1
+            chmod +x $1
+        }
+        agent first 0.1.0 '"AgentImages"'
+        agent second 0.1.1 '"AgentImages"'
+        agent old 0.0.9
+        echo text > text
+        openssl genpkey -algorithm ed25519 -out a.key
+        """#
+
     private static func shell(_ script: String, at hub: TestHub) async throws -> String {
         let result = try await SubprocessRunner().run(Command("sh", ["-ec", script], workingDirectory: hub.directory))
         try #require(result.isSuccess, "\(result.failureReason)")
         return String(decoding: result.output, as: UTF8.self)
     }
 
-    private static func build(_ options: String, at hub: TestHub) async throws -> CommandLineRun {
+    private static func image(_ options: String, at hub: TestHub) async throws -> CommandLineRun {
         let words = options.split(separator: " ").map { String($0) }
-        return try await CommandLineRun(["image", "kubernetes"] + words, in: hub.directory)
+        return try await CommandLineRun(["image"] + words, in: hub.directory)
     }
 
     @Test("An image is built and pushed with its pack, and mistakes are refused")
     func kubernetes() async throws {
         try await TestHub.run { hub in
             _ = try await Self.shell(Self.sources, at: hub)
-            let built = try await Self.build("--from programs --version 1.33.6 --images images --key a.key", at: hub)
+            let built = try await Self.image(
+                "kubernetes --from programs --version 1.33.6 --images images --key a.key", at: hub)
             try #require(built.code == 0, "\(built.progress)")
             #expect(built.progress.contains("hosts will have to pull k8s.example/etcd:3\n"))
             let pack = try #require(try await hub.client.list(Pack.self).first { $0.name == "edge-k8s-1.33.6" })
@@ -75,10 +89,53 @@ struct ImageBuildTests {
                 ("--from programs --version 1.34.0 --images unnamed", "its images have no names"),
             ]
             for (options, message) in refusals {
-                let run = try await Self.build(options, at: hub)
+                let run = try await Self.image("kubernetes \(options)", at: hub)
                 #expect(run.code == 1 && run.progress.contains(message), "\(options): \(run.progress)")
             }
             #expect(try await Self.shell("echo edge-k8s-*", at: hub) == "edge-k8s-1.33.6.img edge-k8s-1.33.6.yaml\n")
+        }
+    }
+
+    @Test("An agent image is built and pushed, and a refusal leaves no file")
+    func agent() async throws {
+        try await TestHub.run { hub in
+            _ = try await Self.shell(Self.agents, at: hub)
+            let refusals = [
+                ("--from missing", "there is no agent at"),
+                ("--from text", "prints no version"),
+                ("--from old", "has the version 0.0.9"),
+                ("--from first --kubeconfig absent", "absent"),
+            ]
+            for (options, message) in refusals {
+                let run = try await Self.image("agent --key a.key \(options)", at: hub)
+                #expect(run.code != 0 && run.progress.contains(message), "\(options): \(run.progress)")
+            }
+            #expect(try await Self.shell("echo *.img", at: hub) == "*.img\n")
+
+            let built = try await Self.image("agent --key a.key --from first", at: hub)
+            #expect(built.code == 0 && built.results.contains("agent:0.1.0@sha256:"), "\(built.progress)")
+            let again = try await Self.image("agent --key a.key --from first", at: hub)
+            #expect(again.code == 1 && again.progress.contains("corbel image push agent-0.1.0.img"))
+        }
+    }
+
+    @Test("Two images are compared, but not if one is damaged")
+    func difference() async throws {
+        try await TestHub.run { hub in
+            _ = try await Self.shell(Self.agents, at: hub)
+            for name in ["first", "second"] {
+                let built = try await Self.image(
+                    "agent --key a.key --no-push --from \(name) --out \(name).img", at: hub)
+                try #require(built.code == 0, "\(built.progress)")
+            }
+            let compared = try await Self.image("diff first.img second.img", at: hub)
+            #expect(compared.code == 0 && compared.results.hasPrefix("A host downloads "), "\(compared.progress)")
+
+            _ = try await Self.shell("printf damage | dd of=second.img bs=1 seek=100 conv=notrunc", at: hub)
+            for files in ["first.img second.img", "second.img first.img"] {
+                let run = try await Self.image("diff \(files)", at: hub)
+                #expect(run.code == 1 && run.results.isEmpty && run.progress.contains("second.img"), "\(run.progress)")
+            }
         }
     }
 }
