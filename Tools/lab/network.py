@@ -62,8 +62,10 @@ def pull_cable(name: str):
 
 
 def set_uplink(address: str, is_up: bool):
-    """Restores or cuts the connection between the hub and a host. The host's network interface stays up."""
-    run("ip", "route", "delete" if is_up else "add", "blackhole", f"{address}/32")
+    """Restores or cuts the connection between the hub and a host. The tests still reach the host, like its users."""
+    for chain, end, port in [("INPUT", "--source", "--dport"), ("OUTPUT", "--destination", "--sport")]:
+        run("iptables", "--wait", "--delete" if is_up else "--append", chain, end, address, "--protocol", "tcp",
+            port, HUB_PORT, "--jump", "DROP")
 
 
 def set_partitioned(name: str, is_partitioned: bool):
