@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import ImageFormat
 import OCI
+import Reports
 import Revisions
 
 extension ImageCommand {
@@ -26,9 +27,8 @@ extension ImageCommand {
         var output = OutputFormat.table
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let seed = try await ImageFile.read(at: context.absolute(old), files: context.files)
-            let image = try await ImageFile.read(at: context.absolute(new), files: context.files)
-            for file in [seed, image] { try await file.verifyContent() }
+            let seed = try await verifiedImage(old, context)
+            let image = try await verifiedImage(new, context)
             let delta = try await ImageDelta(to: image, from: [seed.bytes])
             let bytes = try await patch(to: image, from: seed, delta, context)?.fetchedBytes ?? delta.fetchedBytes
             let json: JSONValue = [
@@ -40,6 +40,17 @@ extension ImageCommand {
                 + "(\(bytes * 100 / image.size)%). Without a patch, it is \(ByteCount.text(delta.fetchedBytes)).\n"
             context.terminal.writeResult(output.render(json, text: text))
             return 0
+        }
+
+        /// An error names the file, since the command has two.
+        private func verifiedImage(_ file: String, _ context: CommandContext) async throws -> ImageFile {
+            let image = try await ImageFile.read(at: context.absolute(file), files: context.files)
+            do {
+                try await image.verifyContent()
+            } catch let error as StatusError {
+                throw UserFacingError("\(file): \(error.message)")
+            }
+            return image
         }
 
         /// Returns `nil` if a host would not get one.
