@@ -16,7 +16,7 @@ struct SimulatedSite {
     var awaitsRecreation = false
     /// Whether agents report outages of the site to the hub.
     var reportsOutages = false
-    /// When a user retries a request that a restored hub rejected.
+    /// When a user retries a request that found the hub down, or that a restored hub rejected.
     var retriesAt = SimulatedWorld.start
     /// Incremented whenever the site's etcd cluster is created anew.
     private(set) var incarnation = 1

@@ -33,7 +33,7 @@ extension SimulatedWorld {
     /// Returns the first reason why a cluster has not converged.
     private func blocker(at site: Int) -> String? {
         if sites[site].awaitsRecreation { return "a user is about to create it again" }
-        if sites[site].retriesAt > now { return "a user is about to retry a request that the hub rejected" }
+        if sites[site].retriesAt > now { return "a user is about to retry a request that the hub did not take" }
         let cluster = hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
         guard let cluster else { return releaseBlocker(of: Array(sites[site].hosts)) ?? leftover(at: site) }
         if cluster.isRestored { return "the restored hub has not taken the cluster over" }

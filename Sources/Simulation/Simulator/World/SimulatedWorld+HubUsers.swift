@@ -7,9 +7,8 @@ import HubSync
 extension SimulatedWorld {
     /// Performs a user's action at the hub. If the hub is down or rejects it, the user retries in 30 seconds.
     mutating func perform(_ action: UserAction, on cluster: String?) {
-        guard hubIsUp else { return schedule(.action(action, cluster: cluster), in: .seconds(30)) }
         guard let site = cluster.map({ name in sites.firstIndex { $0.cluster == name } }) ?? 0 else { return }
-        guard !isRejected(action, at: site) else {
+        guard hubIsUp, !isRejected(action, at: site) else {
             sites[site].retriesAt = now + .seconds(30)
             return schedule(.action(action, cluster: cluster), in: .seconds(30))
         }
