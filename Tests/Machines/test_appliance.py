@@ -1,6 +1,7 @@
 """The ISO of packaging/appliance/build, from local inputs. Its system has no containerd, so no Kubernetes starts."""
 
 import json
+import os
 import re
 import shutil
 import socket
@@ -10,7 +11,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from lab import containers, programs, roots, systems
+from lab import containers, distribution, programs, roots, systems
 from lab.cache import CACHE, cached, fingerprint
 from lab.lab import PACKS, resource
 from lab.shell import CORBEL, PROJECT, run
@@ -95,22 +96,22 @@ def installer() -> Path:
 
 def build(entry: Path, root: Path):
     work = entry / "work"
-    for name in ["bin", "kubernetes", "archives", "scratch"]:
+    for name in ["bin", "kubernetes", "archives"]:
         (work / name).mkdir(parents=True)
     images.write_tree(work / "tree", root)
     run("strip", "-o", work / "bin/corbel", CORBEL)
     run("strip", "-o", work / "bin/corbel-agent", images.AGENT)
     run("cp", programs.helm() / "helm", work / "bin")
     run("cp", "--link", *programs.kubernetes().iterdir(), *programs.etcd().iterdir(), work / "kubernetes")
-    small = containers.idle_image("corbel.dev/lab/idle:1.0.0", 1)
-    containers.write_archive(work / "archives/idle.tar", [small], work / "scratch")
+    for number, archive in enumerate(containers.archives(programs.KUBERNETES)):
+        os.link(archive, work / f"archives/{number}.tar")
     containers.write_layout(work / "bridge", containers.bridge_image())
     (work / "profile.yaml").write_text(json.dumps(resource("ClusterProfile", f"appliance-{VERSION}", {
         "profileName": "appliance", "type": "infra", "version": VERSION,
         "layers": [
             {"name": "os", "type": "os", "pack": {"name": "appliance", "version": VERSION}},
             {"name": "k8s", "type": "k8s", "pack": {"name": "edge-k8s", "version": programs.KUBERNETES},
-             "values": "metricsServer: {enabled: false}"},
+             "values": distribution.values(programs.KUBERNETES)},
             {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
         ],
     })))
