@@ -685,7 +685,7 @@ let package = Package(
 
 // `make fuzz-parsers` builds Corbel's modules with libFuzzer's coverage counters, in a directory of its own.
 if Context.environment["CORBEL_FUZZ"] != nil {
-    for target in package.targets { target.swiftSettings = settings + [.unsafeFlags(["-sanitize=fuzzer"])] }
+    for target in package.targets { target.swiftSettings?.append(.unsafeFlags(["-sanitize=fuzzer"])) }
     package.targets.append(
         .executableTarget(
             name: "ParserFuzzer", dependencies: ["FuzzTargets"], path: "Tests/Fuzz/ParserFuzzer",
