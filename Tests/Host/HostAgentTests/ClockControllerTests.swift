@@ -26,6 +26,8 @@ import Testing
     private func host(files: [String: String] = [:], fault: String = "", output: String = "") throws -> TestHost {
         let files = files.merging(["/etc/corbel/hub-ca.pem": ca.certificate.text]) { own, _ in own }
         return try TestHost(files: files, commands: RecordedCommands(.exited(0), output: output)) { request in
+            let route = request.url.contains(":\(RelayedHTTPClient.relayPort)/") ? "relay" : "direct route"
+            if fault == "no \(route)" { throw StatusError(.serviceUnavailable, "connection refused") }
             let isFresh = fault != "replay" && request.url.contains("nonce=")
             var json = try SignedTime.statement(
                 of: fault == "before the CA" ? Self.hubTime - .seconds(3600) : Self.hubTime,
@@ -56,6 +58,15 @@ import Testing
         let trusted = try? await check.ca(matching: PairingCode(ofKey: ca.info.fingerprint), setsClock: true)
         #expect((trusted != nil) == fault.isEmpty)
         #expect(paired.commands.lines.contains { $0.hasPrefix("date") } == fault.isEmpty)
+    }
+
+    @Test("After trying a neighbour, the time comes by either route", arguments: ["no relay", "no direct route"])
+    func usesAnyRoute(fault: String) async throws {
+        let host = try host(files: TestHost.registeredFiles.filter { $0.key.contains("/identity/") }, fault: fault)
+        let link = host.hub
+        _ = try await link.register()
+        _ = try? await link.openSession(through: "192.0.2.12")
+        #expect(try await link.signedTime(effects: host.effects).now(by: host.time) == Self.hubTime)
     }
 
     @Test("A host that trusts only a custom certificate's CA relies on the revision key", arguments: [true, false])

@@ -173,11 +173,22 @@ public actor HubLink {
     /// Requests the hub's time in a way that works with any clock. The connection is not verified, so it carries no
     /// credentials and no other request.
     public func signedTime(effects: HostEffects) async throws -> HubTime {
+        let (cas, key) = (try await CertificateInfo.roots(in: PEM(bytes: caBundle())), try await knownRevisionKey())
+        return try await withUnverifiedClient {
+            try await HubTime(signedBy: cas, or: key, from: url, through: $0, effects: effects)
+        }
+    }
+
+    /// Makes a request that a host needs before it can open a session again.
+    ///
+    /// Between two attempts at a session, `neighbour` is merely the one that has failed last. The request therefore
+    /// also goes directly to the hub.
+    private func withUnverifiedClient<Value>(_ request: (any HTTPClient) async throws -> Value) async throws -> Value {
         var identity = routed(ClientIdentity(), by: site)
         (identity.verifiesServer, identity.sharesConnections, identity.retriesConnections) = (false, false, false)
-        return try await HubTime(
-            signedBy: CertificateInfo.roots(in: PEM(bytes: caBundle())), or: knownRevisionKey(), from: url,
-            through: routedClient(identity), effects: effects)
+        if neighbour != nil, let value = try? await request(routedClient(identity)) { return value }
+        try Task.checkCancellation()
+        return try await request(makeHTTPClient(identity))
     }
 
     /// Follows the hub's announcements of new keys. They are signed, so the connection need not be verified, and a host
@@ -186,10 +197,8 @@ public actor HubLink {
     /// - Returns: The digest of the announcements.
     func followKeyAnnouncements() async throws -> String? {
         guard let known = try await store.revisionKey() else { return nil }
-        var identity = routed(ClientIdentity(), by: site)
-        (identity.verifiesServer, identity.sharesConnections, identity.retriesConnections) = (false, false, false)
         let request = HTTPRequest("GET", "\(url)\(HubMessage.caPath)?announcements=1", timeout: .seconds(30))
-        let response = try await routedClient(identity).send(request, limit: 1 << 20).document(from: url)
+        let response = try await withUnverifiedClient { try await $0.send(request, limit: 1 << 20).document(from: url) }
         let announcements = (response["announcements"]?.arrayValue ?? []).map { KeyAnnouncement(json: $0) }
         let bundle = PEM(bytes: try await caBundle())
         let next = KeyAnnouncement.following(announcements, caBundle: bundle, revisionKey: known)
