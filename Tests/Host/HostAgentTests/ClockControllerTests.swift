@@ -60,13 +60,16 @@ import Testing
         #expect(paired.commands.lines.contains { $0.hasPrefix("date") } == fault.isEmpty)
     }
 
-    @Test("After trying a neighbour, the time comes by either route", arguments: ["no relay", "no direct route"])
+    @Test("After trying a neighbour, time and keys come by either route", arguments: ["no relay", "no direct route"])
     func usesAnyRoute(fault: String) async throws {
-        let host = try host(files: TestHost.registeredFiles.filter { $0.key.contains("/identity/") }, fault: fault)
+        var files = TestHost.registeredFiles.filter { $0.key.contains("/identity/") }
+        files["/var/lib/corbel/identity/revisions.pem"] = try signer.verifier.pem.text
+        let host = try host(files: files, fault: fault)
         let link = host.hub
         _ = try await link.register()
         _ = try? await link.openSession(through: "192.0.2.12")
         #expect(try await link.signedTime(effects: host.effects).now(by: host.time) == Self.hubTime)
+        await #expect(throws: Never.self) { try await link.followKeyAnnouncements() }
     }
 
     @Test("A host that trusts only a custom certificate's CA relies on the revision key", arguments: [true, false])
