@@ -110,7 +110,9 @@ def expect_web(test: Scenario, hosts: list[Host]):
 
 
 def expect_spread(test: Scenario):
-    """Expects that a new cluster of several hosts does not run its replicas on the first host alone."""
+    """Expects that a new cluster of several hosts does not run its replicas on the first host alone.
+
+    Spreading ends some of the first pods, so call this before counting restarts."""
     def is_spread(namespace: str, selector: str):
         pods = test.lab.site.items(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}")
         nodes = [pod["spec"]["nodeName"] for pod in pods if is_ready(pod)]
@@ -122,6 +124,15 @@ def expect_spread(test: Scenario):
     budget = "/apis/policy/v1/namespaces/kube-system/poddisruptionbudgets/corbel-coredns"
     test.expect("the budget of CoreDNS allows one disruption",
                 lambda: (field(test.lab.site.get(budget), "status", "disruptionsAllowed") == 1, ""))
+    expect_no_terminating_pod(test)
+
+
+def expect_no_terminating_pod(test: Scenario):
+    def are_gone():
+        pods = [name(pod) for pod in test.lab.site.items("/api/v1/pods") if field(pod, "metadata", "deletionTimestamp")]
+        return not pods, pods or ""
+
+    test.expect("no pod is terminating", are_gone)
 
 
 def expect_rejoined(test: Scenario, hosts: list[Host]):

@@ -29,9 +29,7 @@ def there_and_back(test: Scenario, first: Hub, second: Hub):
     lab = test.lab
     hosts = control, worker = test.start_hosts(2)
     test.create_cluster(checks.pools(control, [worker]))
-    # A new cluster spreads its replicas, which ends some of its first pods.
     checks.expect_spread(test)
-    test.expect("no pod is terminating", lambda: (not terminating(test), terminating(test) or ""))
     second.start()
     revision, pods, before = lab.cluster()["status"]["currentRevision"], containers(test), processes.Snapshot(hosts)
 
@@ -68,10 +66,6 @@ def move(test: Scenario, source: Hub, target: Hub, *options: str):
     result = source.attempt(*command, *options)
     test.require("the cluster moves", result.returncode == 0, result.stdout or result.stderr)
     test.lab.hub = target
-
-
-def terminating(test: Scenario) -> list[str]:
-    return [name(pod) for pod in test.lab.site.items("/api/v1/pods") if field(pod, "metadata", "deletionTimestamp")]
 
 
 def containers(test: Scenario) -> set[tuple[str, str]]:

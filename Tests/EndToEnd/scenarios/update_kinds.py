@@ -16,6 +16,7 @@ STAGE = "stages: {reconcile: [{name: floor plan, files: [{path: /etc/floor-plan,
 def run(test: Scenario):
     hosts = control, worker = test.start_hosts(2)
     test.create_cluster(checks.pools(control, [worker]))
+    checks.expect_spread(test)
     lab = test.lab
 
     test.say("a value of a pack")
@@ -58,8 +59,7 @@ def roll_out(test: Scenario, change: list[dict], impact: str, restarts: set[str]
     test.expect("the cluster runs the new revision", lambda: (
         field(test.lab.cluster(), "status", "currentRevision") == name(update), ""))
     test.expect_green()
-    test.expect("no pod is still terminating", lambda: (
-        not any(field(pod, "metadata", "deletionTimestamp") for pod in test.lab.site.items("/api/v1/pods")), ""))
+    checks.expect_no_terminating_pod(test)
     restarted = before.restarted()
     what = f"only {', '.join(restarts)} has restarted" if restarts else "nothing has restarted"
     test.check(what, restarted == restarts, restarted or "")
