@@ -116,11 +116,11 @@ struct HostRequestHandlerTests {
         async let _ = host.run(handler.all)
         await host.time.waitForSleeper()
         handler.hub.session.change { $0.end(with: Self.noLink) }
-        #expect(handler.hub.session.value.instructions?.requests == nil, "no attempt is used up without a session")
-        host.time.pass(.seconds(300))
+        for _ in 0..<3 { await host.time.advance(by: .seconds(30)) }
+        #expect(Self.responseCount(from: host) == 1, "no attempt is used up without a session")
         handler.hub.session.push(greeting)
-        await host.time.waitForSleeper()
-        #expect(Self.responseCount(from: host) == 2)
+        // The handler sleeps without a session too, so a sleeper is no sign of the next attempt.
+        try await until { Self.responseCount(from: host) == 2 }
     }
 
     @Test("A host restarts even if its logs cannot be read")
