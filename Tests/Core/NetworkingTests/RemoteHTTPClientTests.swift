@@ -42,4 +42,21 @@ struct RemoteHTTPClientTests {
         }
         #expect(error?.reason == .invalid)
     }
+
+    // The kernel refuses TCP to a multicast address, and sends nothing.
+    @Test(
+        "A failed connection is explained without the names of a library",
+        arguments: [
+            ("https://224.0.0.1/", "Network is unreachable"), ("https://127.0.0.1:1/", "nothing is listening there"),
+            ("https://localhost:1/", "nothing is listening there"),
+            ("https://nobody.invalid/", "its name cannot be resolved"),
+        ])
+    func explainsFailure(url: String, reason: String) async throws {
+        let client = try TLSHTTPClient(ClientIdentity(), retriesConnections: false)
+        let error = await #expect(throws: StatusError.self) {
+            try await client.send(HTTPRequest("GET", url), limit: 10)
+        }
+        #expect(error?.message == "\(url) cannot be reached: \(reason)")
+        await client.shutdown()
+    }
 }

@@ -339,17 +339,19 @@ struct TCPBalancerTests {
 
     @Test("A port in use is busy, and the address of another machine is invalid")
     func mapsListenErrors() async throws {
-        func code(_ endpoint: SocketEndpoint) async -> EffectError.Code? {
+        func failure(_ endpoint: SocketEndpoint) async -> EffectError? {
             do {
                 try await TCPBalancer(time: time).forward(from: endpoint, to: { [] }, onListening: { _ in })
                 return nil
             } catch {
-                return (error as? EffectError)?.code
+                return error as? EffectError
             }
         }
-        try await Loopback.serve("A") { #expect(await code($0) == .busy) }
-        #expect(await code(SocketEndpoint(host: "192.0.2.1", port: 0)) == .invalid)
-        #expect(await code(SocketEndpoint(host: "no address", port: 0)) == .invalid)
+        try await Loopback.serve("A") { #expect(await failure($0)?.code == .busy) }
+        let foreign = await failure(SocketEndpoint(host: "192.0.2.1", port: 0))
+        #expect(foreign?.code == .invalid)
+        #expect(foreign?.message == "cannot listen on 192.0.2.1:0: Cannot assign requested address")
+        #expect(await failure(SocketEndpoint(host: "no address", port: 0))?.code == .invalid)
     }
 }
 

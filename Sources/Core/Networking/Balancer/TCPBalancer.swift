@@ -115,7 +115,7 @@ extension EffectError {
             case is SocketAddressError, is SocketAddressError.UnknownHost: .invalid
             default: .ioError
             }
-        self.init(code, "cannot listen on \(endpoint): \(error)")
+        self.init(code, "cannot listen on \(endpoint): \((error as? IOError)?.systemMessage ?? "\(error)")")
     }
 
     private static func code(of number: CInt) -> Code {

@@ -2,6 +2,7 @@ import APICore
 import AsyncHTTPClient
 import Glibc
 import NIOCore
+import NIOPosix
 import NIOSSL
 
 extension StatusError.ConnectionFailure {
@@ -9,6 +10,9 @@ extension StatusError.ConnectionFailure {
     init(diagnosing error: any Error) {
         switch error {
         case let error as IOError where error.errnoCode == ECONNREFUSED: self = .refused
+        case let error as IOError: self = .other(error.systemMessage)
+        case let error as NIOConnectionError: self.init(connecting: error)
+        case is SocketAddressError.UnknownHost: self = .unknownHost
         case let error as HTTPClientError where error == .connectTimeout: self = .timedOut
         case let error as HTTPClientError where error == .remoteConnectionClosed: self = .closed
         case let error as NIOSSLExtraError where error == .failedToValidateHostname: self = .untrustedServer
@@ -16,7 +20,7 @@ extension StatusError.ConnectionFailure {
         case NIOSSLError.handshakeFailed(let error): self.init(tls: error)
         case let error as BoringSSLError: self.init(tls: error)
         case let error as NIOSSLError: self = .tls("\(error)")
-        default: self.init(connecting: "\(error)")
+        default: self = .other("\(error)")
         }
     }
 
@@ -36,15 +40,23 @@ extension StatusError.ConnectionFailure {
         }
     }
 
-    /// The types of SwiftNIO's errors for name lookups and connection attempts belong to its socket module, so only
-    /// their text is examined.
-    private init(connecting text: String) {
-        if text.contains("UnknownHost") {
-            self = .unknownHost
-        } else if text.contains("Connection refused") {
-            self = .refused
-        } else {
-            self = .other(text)
+    /// A name can have several addresses. One that refuses says more than one to which there is no route.
+    private init(connecting error: NIOConnectionError) {
+        let causes = error.connectionErrors.map { Self(diagnosing: $0.error) }
+        self = causes.contains(.refused) ? .refused : causes.first ?? .unknownHost
+    }
+
+    /// Completes the sentence "The server cannot be reached: ...".
+    var reason: String {
+        switch self {
+        case .refused: "nothing is listening there"
+        case .timedOut: "it has not accepted the connection in time"
+        case .unknownHost: "its name cannot be resolved"
+        case .untrustedServer: "its certificate has expired, is for another name, or is not from a trusted CA"
+        case .expiredCertificate: "it rejects the client certificate, which has expired"
+        case .closed: "it closed the connection without responding"
+        case .tls(let text): "the TLS handshake failed: \(text)"
+        case .other(let text): text
         }
     }
 }

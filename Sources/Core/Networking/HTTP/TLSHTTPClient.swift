@@ -154,13 +154,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
             return failure(.timeout, "\(url) did not respond in time", .timedOut)
         default:
             let cause = StatusError.ConnectionFailure(diagnosing: error)
-            let reason =
-                switch cause {
-                case .refused: "nothing is listening there"
-                case .untrustedServer: "its certificate has expired, is for another name, or is not from a trusted CA"
-                default: "\(error)"
-                }
-            return failure(.serviceUnavailable, "\(url) cannot be reached: \(reason)", cause)
+            return failure(.serviceUnavailable, "\(url) cannot be reached: \(cause.reason)", cause)
         }
     }
 
