@@ -33,14 +33,17 @@ public struct ResolvedSettings: Sendable {
     }
 
     /// Returns a resolution of the profiles with the settings, or with their problems.
+    ///
+    /// A resolution that has settings keeps them. That of a rehearsal does, because it replays real revisions.
     public func added(to resolution: Resolution) -> Resolution {
         switch resolution {
         case .pending: return resolution
         case .invalid(let others): return .invalid(others + problems)
         case .resolved(var resolved):
             guard problems.isEmpty else { return .invalid(problems) }
-            guard settings != ClusterSettings() else { return resolution }
-            resolved.spec[ClusterRevision.fields.settings.key] = settings.json
+            let key = ClusterRevision.fields.settings.key
+            guard settings != ClusterSettings(), resolved.spec[key] == nil else { return resolution }
+            resolved.spec[key] = settings.json
             resolved.layerSecrets[ClusterSettings.secretOwner] = entries
             return .resolved(resolved)
         }

@@ -150,6 +150,26 @@ struct RehearsalTests {
         #expect(rehearsal.run(1).ending == .completes)
     }
 
+    @Test(
+        "Each step of a CA rotation is rehearsed, and so is a change of settings after one",
+        arguments: [
+            (CARotation(), CARotation(generation: 1, step: .trust)),
+            (CARotation(generation: 1, step: .trust), CARotation(generation: 1, step: .use)),
+            (CARotation(generation: 1, step: .use), CARotation(generation: 1, step: .complete)),
+            (CARotation(generation: 1, step: .complete), CARotation(generation: 2, step: .trust)),
+            (CARotation(generation: 1, step: .complete), CARotation(generation: 1, step: .complete)),
+        ])
+    func rehearsesRotation(reached: CARotation, next: CARotation) throws {
+        var (from, to) = (revision(1), revision(2))
+        from.settings.caRotation = reached
+        to.settings.caRotation = next
+        if reached == next { to.settings.sshAuthorizedKeys = ["ssh-ed25519 AAAA"] }
+        let run = try rehearsal(of: to, from: from).0.run(1)
+        #expect(run.ending == .completes)
+        #expect(run.hosts.allSatisfy { $0.end != nil })
+        #expect(run.hosts.allSatisfy { $0.phases.contains { $0.phase == .rebooting } == (next.step == .use) })
+    }
+
     @Test("An operating system update takes one host at a time, the control plane first")
     func updatesHostsInOrder() throws {
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"))
