@@ -16,8 +16,6 @@ from .suites import Suite
 
 DIRECTORY = PROJECT / ".build/qualify"
 PAGE = "docs/STATUS.md"
-# The estimate for a suite that has never passed, in seconds.
-USUAL_DURATION = 360
 
 
 def main() -> int:
@@ -25,8 +23,7 @@ def main() -> int:
     everything = suites.all_suites()
     # Only the committed table is the same for all shards.
     committed = results.read_table(_git("show", f"HEAD:{PAGE}"))
-    estimates = {suite.name: USUAL_DURATION for suite in everything}
-    estimates |= {result.suite: max(result.seconds, 1) for result in committed if result.is_success}
+    estimates = results.estimates([suite.name for suite in everything], committed)
     chosen = suites.shard(suites.select(everything, options.only), options.shard, estimates)
     if options.list:
         for suite in chosen:

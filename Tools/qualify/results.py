@@ -9,6 +9,8 @@ from xml.etree import ElementTree
 PASSED, FLAKY, FAILED, NOT_RUN = OUTCOMES = "passed", "flaky", "failed", "not run"
 START, END = "<!-- `make qualify` writes this table. -->\n", "<!-- End of the table. -->\n"
 ROW = re.compile(r"\| `(\S+)` \| \**(passed|flaky|failed)\** \| (\w+) \| (.+) \| ([\d.]+) \|")
+# The estimate for a suite that has never run, in seconds.
+USUAL_DURATION = 360
 
 
 @dataclass(frozen=True)
@@ -40,6 +42,12 @@ def saved(directory: Path) -> list[Result]:
 def newest(results: list[Result]) -> dict[str, Result]:
     """Returns the last result of each suite. Of two with the same date, the later one in the list counts."""
     return {result.suite: result for result in sorted(results, key=lambda result: result.date)}
+
+
+def estimates(suites: list[str], results: list[Result]) -> dict[str, float]:
+    """Returns the seconds that each suite is expected to take. A failed run may have ended early."""
+    measured = {result.suite: max(result.seconds, 1 if result.is_success else USUAL_DURATION) for result in results}
+    return {suite: measured.get(suite, USUAL_DURATION) for suite in suites}
 
 
 def read_table(page: str) -> list[Result]:

@@ -88,6 +88,11 @@ class ReportTests(unittest.TestCase):
         self.assertRegex(page, r"(?s)^before\n.*\| not run: why \|.*\nafter\n$")
         self.assertEqual(results.write_table(page, self.RESULTS), page)
 
+    def test_a_failed_run_only_raises_an_estimate(self):
+        known = [*self.RESULTS[:3], Result("soak", "failed", seconds=5000)]
+        self.assertEqual(results.estimates(["test", "e2e/b", "soak", "new"], known),
+                         {"test": 90, "e2e/b": 360, "soak": 5000, "new": 360})
+
     def test_junit_has_each_outcome(self):
         root = ElementTree.fromstring(results.junit(self.RESULTS))
         self.assertEqual([[child.tag for child in case] for case in root],
