@@ -44,4 +44,17 @@ struct WorkloadTests {
         #expect((state.level, state.label) == (.failing, "CrashLoopBackOff"))
         #expect(state.detail == "Its last run ended with exit code 137 (OOMKilled).")
     }
+
+    @Test("A virtual machine that KubeVirt cannot start is failing, and says why")
+    func explainsMachines() {
+        var machine = object("VirtualMachine", "erp")
+        machine.status["printableStatus"] = "Stopped"
+        #expect(WorkloadState(of: machine).level == .idle)
+        machine.status["conditions"] = [
+            ["type": "Failure", "status": "True", "message": "no DataVolume"],
+            ["type": "Ready", "status": "False", "message": "no instance"],
+        ]
+        let state = WorkloadState(of: machine)
+        #expect((state.level, state.label, state.detail) == (.failing, "Stopped", "no DataVolume"))
+    }
 }

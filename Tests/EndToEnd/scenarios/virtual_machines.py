@@ -160,6 +160,8 @@ def create_with_disk(test: Scenario, page):
     page.fill({"Name": "archive", "Image": guest.IMAGE})
     page.click("Create")
     page.see("archive", within="Virtual machines")
+    # The cluster has no CDI.
+    page.see("creating DataVolumes", within="Virtual machines")
     page.inspect("machines-without-cdi")
     machine = test.lab.site.get("/apis/kubevirt.io/v1/namespaces/default/virtualmachines/archive")
     source = machine["spec"]["dataVolumeTemplates"][0]["spec"]["source"]

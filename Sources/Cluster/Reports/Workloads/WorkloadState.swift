@@ -87,6 +87,10 @@ public struct WorkloadState: Sendable, Hashable {
     /// See `VirtualMachinePrintableStatus` in KubeVirt's API.
     private static func state(ofMachine machine: Unstructured) -> WorkloadState {
         let label = machine.status["printableStatus"]?.stringValue ?? "Unknown"
+        // A machine whose disk or instance cannot be created is merely `Stopped`. Only this condition says why.
+        if let failure = machine.condition(ConditionType("Failure")), failure.status == .isTrue {
+            return WorkloadState(.failing, label, failure.message)
+        }
         let hasFailed = label.contains("Err") || label.hasSuffix("BackOff")
         let level: Level =
             hasFailed
