@@ -4,35 +4,48 @@ import Glibc
 
 /// The memory pages of this program's own file.
 public enum ProgramPages {
-    /// Releases the mapped pages of the program's code (`MADV_DONTNEED`, madvise(2)). The kernel maps the pages in
+    /// Releases the mapped pages of code and constants (`MADV_DONTNEED`, madvise(2)). The kernel maps the pages in
     /// use again from its cache, so a program that idles for months uses less memory than after its start.
     ///
-    /// If the kernel rejects the advice, nothing changes. Mappings with modified pages are left alone.
-    public static func releaseCode() async throws {
-        let maps = String(repairing: try await LinuxFiles().read("/proc/self/maps", limit: 16 << 20))
+    /// If the kernel rejects the advice, nothing changes.
+    public static func release() async throws {
+        // Other files are left alone: their addresses may hold other data by the time of the advice.
         let program = try CurrentExecutable.path()
-        for line in maps.split(separator: "\n") {
-            guard let mapping = Mapping(line), mapping.path == program, mapping.isCode else { continue }
+        for mapping in try await mappings() where mapping.path == program && mapping.equalsItsFile {
             _ = madvise(UnsafeMutableRawPointer(bitPattern: mapping.start), Int(mapping.count), MADV_DONTNEED)
         }
     }
 
-    /// A line of `/proc/self/maps`: `start-end permissions offset device inode path`.
+    private static func mappings() async throws -> [Mapping] {
+        let text = String(repairing: try await LinuxFiles().read("/proc/self/smaps", limit: 64 << 20))
+        var mappings: [Mapping] = []
+        for line in text.split(separator: "\n") {
+            let fields = line.split(separator: " ", maxSplits: 5)
+            if let mapping = Mapping(fields) {
+                mappings.append(mapping)
+            } else if ["Anonymous:", "Swap:"].contains(fields.first), fields.dropFirst().first != "0" {
+                // The dynamic loader writes addresses into some pages, and then makes them read-only.
+                mappings[mappings.count - 1].equalsItsFile = false
+            }
+        }
+        return mappings
+    }
+
+    /// An entry of `/proc/self/smaps`, which starts with the line `start-end permissions offset device inode path`.
     private struct Mapping {
         var start: UInt
         var count: UInt
-        /// Whether the mapping is executable and never written, so that all of its pages are in the file.
-        var isCode: Bool
+        /// Whether the mapping is read-only and has never been written, so that all of its pages are in the file.
+        var equalsItsFile: Bool
         var path: String
 
-        init?(_ line: Substring) {
-            let fields = line.split(separator: " ", maxSplits: 5, omittingEmptySubsequences: true)
+        init?(_ fields: [Substring]) {
             let range = fields.first?.split(separator: "-").compactMap { UInt($0, radix: 16) } ?? []
-            guard fields.count == 6, range.count == 2, range[0] < range[1] else { return nil }
+            guard fields.count >= 5, range.count == 2, range[0] < range[1] else { return nil }
             start = range[0]
             count = range[1] - range[0]
-            isCode = fields[1].contains("x") && !fields[1].contains("w")
-            path = String(fields[5].drop { $0 == " " })
+            equalsItsFile = ["r--p", "r-xp"].contains(fields[1])
+            path = String(fields.dropFirst(5).joined().drop { $0 == " " })
         }
     }
 }

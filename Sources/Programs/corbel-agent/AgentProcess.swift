@@ -104,7 +104,8 @@ struct AgentProcess {
             }
             let agent = Agent(configuration, effects: effects, logger: logger)
             let services: [NamedService?] = [
-                NamedService.cancelling("code pages", releaseUnusedCode),
+                NamedService.cancelling("program pages", releaseUnusedPages),
+                NamedService.cancelling("heap pages") { try await HeapPages.trim(every: .seconds(60)) },
                 NamedService.signalling("agent") { try await agent.run(until: $0) },
             ]
             try await SignalCancellation.run { try await runServices(services, logger: logger) }
@@ -140,13 +141,13 @@ struct AgentProcess {
         (try? JSONValue(parsing: try await content(of: absolute(path)))) ?? [:]
     }
 
-    /// Releases the program's code pages a minute after the start and then every hour, so that only code in use
-    /// stays in memory.
-    private func releaseUnusedCode() async throws {
+    /// Releases the pages of the program's file a minute after the start and then every hour, so that only those in
+    /// use stay in memory.
+    private func releaseUnusedPages() async throws {
         var interval = Duration.seconds(60)
         while true {
             try await SystemClock().sleep(for: interval)
-            try await ProgramPages.releaseCode()
+            try await ProgramPages.release()
             interval = .seconds(3600)
         }
     }

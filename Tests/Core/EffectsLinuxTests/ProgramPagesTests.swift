@@ -2,46 +2,43 @@ import Effects
 import EffectsLinux
 import Testing
 
-@Suite("Memory pages of a program")
+@Suite("Memory pages of a program", .serialized)
 struct ProgramPagesTests {
-    /// Returns the resident size of the program's code in kB.
-    private func residentCode() async throws -> Int {
+    /// Returns the program's mappings with the given permissions, and their resident sizes in kB.
+    private func mappings(_ permissions: String) async throws -> [(addresses: Range<UInt>, resident: Int)] {
         let program = try CurrentExecutable.path()
         let text = String(decoding: try await LinuxFiles().read("/proc/self/smaps", limit: 64 << 20), as: UTF8.self)
-        var isCode = false
-        var sum = 0
+        var addresses: Range<UInt>?
+        var mappings: [(Range<UInt>, Int)] = []
         for line in text.split(separator: "\n") {
-            let fields = line.split(separator: " ", omittingEmptySubsequences: true)
-            if fields.first?.contains("-") == true, fields.count >= 5 {
-                isCode = fields[1].contains("x") && line.hasSuffix(program)
-            } else if isCode, line.hasPrefix("Rss:"), fields.count == 3 {
-                sum += Int(fields[1]) ?? 0
+            let fields = line.split(separator: " ")
+            if fields.count >= 6, fields[1] == permissions, line.hasSuffix(program) {
+                let bounds = fields[0].split(separator: "-").compactMap { UInt($0, radix: 16) }
+                addresses = bounds[0]..<bounds[1]
+            } else if fields.first == "Rss:", let range = addresses.take() {
+                mappings.append((range, Int(fields[1]) ?? 0))
             }
         }
-        return sum
+        return mappings
     }
 
-    /// Reads a byte of each page of the program's code, so that all of them are resident.
-    private func readCode() async throws -> [UInt8] {
-        let program = try CurrentExecutable.path()
-        let text = String(decoding: try await LinuxFiles().read("/proc/self/maps", limit: 16 << 20), as: UTF8.self)
-        var bytes: [UInt8] = []
-        for line in text.split(separator: "\n") where line.contains(" r-xp ") && line.hasSuffix(program) {
-            let range = line.prefix { $0 != " " }.split(separator: "-").compactMap { UInt($0, radix: 16) }
-            for page in stride(from: range[0], to: range[1], by: 4096) {
-                if let pointer = UnsafePointer<UInt8>(bitPattern: page) { bytes.append(pointer.pointee) }
-            }
+    /// Reads a word of each page, which makes all of the pages resident.
+    private func read(_ permissions: String) async throws -> [UInt] {
+        try await mappings(permissions).flatMap { mapping in
+            stride(from: mapping.addresses.lowerBound, to: mapping.addresses.upperBound, by: 4096)
+                .compactMap { UnsafePointer<UInt>(bitPattern: $0)?.pointee }
         }
-        return bytes
     }
 
-    @Test("Code pages are released, and loaded again when they are used")
-    func releasesCodePages() async throws {
+    @Test("Code and constants are released, and return unchanged when they are used", arguments: ["r-xp", "r--p"])
+    func releasesPages(permissions: String) async throws {
+        let content = try await read(permissions)
+        let before = try await mappings(permissions).reduce(0) { $0 + $1.resident }
+        try await ProgramPages.release()
+        let after = try await mappings(permissions).reduce(0) { $0 + $1.resident }
         // Other tests load some pages again before they are counted, but not most of the program.
-        #expect(try await !readCode().isEmpty)
-        let before = try await residentCode()
-        try await ProgramPages.releaseCode()
-        let after = try await residentCode()
-        #expect(after > 0 && after < before * 3 / 4, "\(before) kB, then \(after) kB")
+        #expect(after < before * 3 / 4, "\(before) kB, then \(after) kB")
+        let isUnchanged = try await read(permissions) == content
+        #expect(isUnchanged)
     }
 }
