@@ -48,8 +48,8 @@ struct Layering: Sendable {
 
 extension Layering {
     /// Creates a pure module.
-    private static func pure(_ name: String, bringsFoundation: Bool = false) -> Module {
-        Module(name: name, isPure: true, standard: [], bringsFoundation: bringsFoundation)
+    private static func pure(_ name: String, and standard: Set<String> = [], bringsFoundation: Bool = false) -> Module {
+        Module(name: name, isPure: true, standard: standard, bringsFoundation: bringsFoundation)
     }
 
     /// Creates a module of the asynchronous shell.
@@ -62,7 +62,9 @@ extension Layering {
 
     static let corbel = Layering(
         [
-            pure("APICore"), pure("CorbelAPI"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
+            // For `LazySchema`, whose state no caller can observe.
+            pure("CorbelAPI", and: ["Synchronization"]),
+            pure("APICore"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
             shell("Daemon", and: ["Glibc"]), shell("Effects"), shell("EffectsLinux", and: ["Glibc", "Dispatch"]),
             shell("Networking", and: ["Glibc"]), shell("PKI"),
 

@@ -108,9 +108,16 @@ extension Schema {
         return schema
     }
 
+    /// Returns the schema with `transform` applied to the schemas of its elements, values and properties.
+    func mappingMembers(_ transform: (Schema) -> Schema) -> Schema {
+        var schema = mappingElements(transform)
+        // `mapValues` allocates even for an empty dictionary, which would take megabytes for the leaves of all kinds.
+        if !properties.isEmpty { schema.properties = properties.mapValues(transform) }
+        return schema
+    }
+
     fileprivate var extensible: Schema {
-        var schema = mappingElements { $0.extensible }
-        schema.properties = properties.mapValues { $0.extensible }
+        var schema = mappingMembers { $0.extensible }
         schema.required = []
         schema.defaultValue = nil
         if type == .object, additionalProperties == nil { schema.preservesUnknownFields = true }

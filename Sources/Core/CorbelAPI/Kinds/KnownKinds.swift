@@ -56,16 +56,9 @@ extension ResourceRegistry {
 
     /// The kinds that Corbel reads and writes at a site.
     public static let site = ResourceRegistry(
-        coreKinds + accessKinds + workloadKinds + (corbelKinds + clusterKinds).map(\.acrossReleases)
+        coreKinds + accessKinds + workloadKinds
+            + (corbelKinds + clusterKinds).map { $0.mappingSchema(\.acrossReleases) }
             + [CustomResourceDefinition.definition])
-}
-
-extension ResourceDefinition {
-    fileprivate var acrossReleases: ResourceDefinition {
-        var definition = self
-        definition.schema = schema.acrossReleases
-        return definition
-    }
 }
 
 extension Schema {
@@ -74,9 +67,8 @@ extension Schema {
     ///
     /// Unknown values are still rejected, which is better than misreading them.
     fileprivate var acrossReleases: Schema {
-        var schema = mappingElements(\.acrossReleases)
+        var schema = mappingMembers(\.acrossReleases)
         schema.defaultValue = nil
-        schema.properties = properties.mapValues(\.acrossReleases)
         if type == .object, additionalProperties == nil { schema.preservesUnknownFields = true }
         return schema
     }

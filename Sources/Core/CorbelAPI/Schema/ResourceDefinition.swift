@@ -98,16 +98,12 @@ public struct ResourceDefinition: Sendable, Hashable {
     /// which every kind has.
     public var schema: Schema {
         get { ownFields.schema }
-        set {
-            ownFields = Schema.Box(newValue)
-            wholeObject = Schema.Box(newValue.withTypeAndMetadata)
-        }
+        set { self = mappingSchema { _ in newValue } }
     }
     /// The schema of a whole object: the kind's own fields, and those that every kind has.
     public var objectSchema: Schema { wholeObject.schema }
-    // Boxed, since a schema is large and every request copies definitions many times.
-    private var ownFields: Schema.Box
-    private var wholeObject: Schema.Box
+    private var ownFields: LazySchema
+    private var wholeObject: LazySchema
     public var hasStatus: Bool
     public var scale: Scale?
     public var columns: [PrinterColumn]
@@ -120,9 +116,9 @@ public struct ResourceDefinition: Sendable, Hashable {
 
     public init(
         group: String, version: String, kind: String, plural: String, shortNames: [String] = [],
-        categories: [String] = [], scope: Scope = .namespaced, schema: Schema, hasStatus: Bool = true,
-        scale: Scale? = nil, columns: [PrinterColumn] = [], isBuiltIn: Bool = false, selectableFields: [[String]] = [],
-        isReadOnly: Bool = false
+        categories: [String] = [], scope: Scope = .namespaced, schema: @autoclosure @escaping @Sendable () -> Schema,
+        hasStatus: Bool = true, scale: Scale? = nil, columns: [PrinterColumn] = [], isBuiltIn: Bool = false,
+        selectableFields: [[String]] = [], isReadOnly: Bool = false
     ) {
         self.group = group
         self.version = version
@@ -132,15 +128,23 @@ public struct ResourceDefinition: Sendable, Hashable {
         self.shortNames = shortNames
         self.categories = categories
         self.scope = scope
-        let schema = schema.bounded(textLimit: isBuiltIn ? Schema.documentLimit : Schema.textLimit)
-        ownFields = Schema.Box(schema)
-        wholeObject = Schema.Box(schema.withTypeAndMetadata)
+        ownFields = LazySchema { schema().bounded(textLimit: isBuiltIn ? Schema.documentLimit : Schema.textLimit) }
+        wholeObject = LazySchema { [ownFields] in ownFields.schema.withTypeAndMetadata }
         self.hasStatus = hasStatus
         self.scale = scale
         self.columns = columns
         self.isBuiltIn = isBuiltIn
         self.selectableFields = selectableFields
         self.isReadOnly = isReadOnly
+    }
+
+    /// Returns the definition with `transform` applied to its ``schema``, which is not built yet.
+    func mappingSchema(_ transform: @escaping @Sendable (Schema) -> Schema) -> ResourceDefinition {
+        let changed = LazySchema { [ownFields] in transform(ownFields.schema) }
+        var definition = self
+        definition.ownFields = changed
+        definition.wholeObject = LazySchema { changed.schema.withTypeAndMetadata }
+        return definition
     }
 
     public var groupVersion: GroupVersion { GroupVersion(group, version) }

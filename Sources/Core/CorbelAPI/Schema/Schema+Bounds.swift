@@ -15,8 +15,7 @@ extension Schema {
 
     /// Returns the schema with a bound on each number, text and list within it that has none.
     func bounded(textLimit: Int) -> Schema {
-        var schema = mappingElements { $0.bounded(textLimit: textLimit) }
-        schema.properties = properties.mapValues { $0.bounded(textLimit: textLimit) }
+        var schema = mappingMembers { $0.bounded(textLimit: textLimit) }
         if type == .integer || type == .number || type == .intOrString {
             schema.minimum = minimum ?? Self.countRange.lowerBound
             schema.maximum = maximum ?? Self.countRange.upperBound

@@ -46,10 +46,10 @@ enum AccessReviews {
     ) -> ResourceDefinition {
         var properties = ["status": status]
         properties["spec"] = spec
+        let schema = Schema.object("A query, with the server's result in the status.", properties)
         return ResourceDefinition(
-            group: group, version: "v1", kind: kind, plural: kind.lowercased() + "s", scope: scope,
-            schema: .object("A query, with the server's result in the status.", properties), hasStatus: false,
-            isBuiltIn: true)
+            group: group, version: "v1", kind: kind, plural: kind.lowercased() + "s", scope: scope, schema: schema,
+            hasStatus: false, isBuiltIn: true)
     }
 
     private static let attributes: [String: Schema] = [
