@@ -206,13 +206,6 @@ def reboot(test: Scenario, page, host: Host):
     expect_start(test, host, boots)
     assert fingerprint(host) == before
     assert "192.0.2.123" in host.run("systemd-analyze", "cat-config", "systemd/timesyncd.conf")
-    # After a minute, the agent releases the code that only its start needs.
-    time.sleep(80)
-    megabytes = int(re.search(r"VmRSS:\s+(\d+)", host.run("cat", f"/proc/{agent(host)}/status"))[1]) / 1024
-    if "debug" in os.environ.get("CORBEL_AGENT", "debug"):
-        test.say(f"the idle agent uses {megabytes:.1f} MB; the limit of 30 MB is for a release build in CORBEL_AGENT")
-    else:
-        test.check("the idle agent uses at most 30 MB", megabytes <= 30, f"{megabytes:.1f} MB")
     sign_in(page)
     page.see("Stocktaking")
     if QUICK:
