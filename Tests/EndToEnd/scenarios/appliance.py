@@ -85,7 +85,10 @@ def start_upgrade(user: Technician, host: Host, bundle: Path, release: dict) -> 
 def back_up(user: Technician, host: Host) -> Path:
     page, downloads = user.page, user.lab.directory
     user.visit(host)
+    # The hub restarts when an OS image is committed, and until the agent has reached it again, a backup is refused.
+    user.expect("State Running")
     page.click("Backup", "Create a backup")
+    page.see("The backup has started")
     user.expect("State Done", path="/host/backup", seconds=PROVISIONING)
     page.inspect("backup")
     page.press("Recovery key")
