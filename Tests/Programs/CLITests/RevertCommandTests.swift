@@ -140,6 +140,28 @@ struct RevertCommandTests {
         }
     }
 
+    @Test("A revert skips the targets of rollouts that did not complete")
+    func skipsInterruptedRollouts() {
+        func update(_ from: String, _ to: String, _ phase: ClusterUpdate.Phase) -> ClusterUpdate {
+            var update = Samples.update()
+            (update.fromRevision, update.toRevision) = ("site-" + from, "site-" + to)
+            update.json["status"] = ["phase": .string(phase.rawValue)]
+            if phase != .pendingApproval { update.json["status", "startedAt"] = "2026-01-01T00:00:00Z" }
+            return update
+        }
+        let history = [
+            update("3-bad", "4-worse", .superseded), update("2-good", "3-bad", .aborted),
+            update("1-first", "2-good", .completed),
+        ]
+        func target(_ update: ClusterUpdate) -> String {
+            RevertRequest.revision(before: update, among: [update] + history)
+        }
+        #expect(target(update("4-worse", "5-fixed", .completed)) == "site-2-good")
+        #expect(target(update("4-worse", "5-fixed", .aborted)) == "site-2-good")
+        #expect(target(update("4-worse", "5-fixed", .pendingApproval)) == "site-4-worse", "it is only cancelled")
+        #expect(target(update("4-worse", "5-good", .completed)) == "site-4-worse", "reverting again undoes a revert")
+    }
+
     @Test("The update to revert is the newest one that has started or is still requested")
     func choosesUpdateToRevert() throws {
         func update(_ revision: String, status: JSONValue) -> ClusterUpdate {

@@ -4,7 +4,7 @@ import Reports
 public import ResourceClient
 import Revisions
 
-/// Reverts an update, so that the cluster requests the content of its `fromRevision` again.
+/// Reverts an update, so that the cluster requests what it ran before that update again.
 ///
 /// The cluster's spec gets back what that revision records of it: the versions of profiles, variables, site properties
 /// and the backup policy. If the change was elsewhere, such as in a profile, a Secret or an EdgeHost, `spec.revert`
@@ -14,6 +14,9 @@ public struct RevertRequest: Sendable {
     private let input: PlanInput
     /// The merge patch of the EdgeCluster.
     private let patch: JSONValue
+
+    /// The name of the revision that the cluster returns to.
+    public let targetRevision: String
 
     /// The cluster with the reverted spec.
     public var cluster: EdgeCluster { input.cluster }
@@ -35,15 +38,16 @@ public struct RevertRequest: Sendable {
         else { throw UserFacingError("cluster \(found.clusterName) no longer exists") }
         let snapshot = try await PlanSnapshot(
             client, planning: planning, cluster: cluster, original: cluster, applied: [])
-        let updates = found.name == name ? [found] : try await selection.ofCluster(cluster.name)
-        let update = try Self.updateToRevert(among: updates, of: cluster)
-        var input = try await snapshot.input(for: cluster, withRevisions: [update.fromRevision])
+        let updates = try await selection.ofCluster(cluster.name)
+        let update = try Self.updateToRevert(among: found.name == name ? [found] : updates, of: cluster)
+        let target = Self.revision(before: update, among: updates)
+        var input = try await snapshot.input(for: cluster, withRevisions: [target])
         // The previous proxy may have a Secret that the spec no longer names.
         let names = input.revisions.compactMap { $0.settings.site.properties.secretName }
         for secret in try await client.find(Secret.self, namespace: namespace, names: names) {
             input.projectSecrets[secret.name] = secret
         }
-        try await self.init(of: update, input)
+        try await self.init(to: target, input)
     }
 
     /// Returns the newest update that has started or that leads to the cluster's `latestRevision`.
@@ -58,11 +62,28 @@ public struct RevertRequest: Sendable {
             hint: "to make any other change, use `corbel apply`")
     }
 
+    /// Returns the name of the revision that the cluster as a whole last ran before `update`.
+    ///
+    /// After an interrupted rollout, `fromRevision` is that rollout's target, which may be the very thing that failed.
+    /// It is the result only if `update` has not started, so that the revert cancels it, or if `update` is itself the
+    /// way back from that rollout.
+    ///
+    /// - Parameter updates: The cluster's updates, the newest first.
+    static func revision(before update: ClusterUpdate, among updates: [ClusterUpdate]) -> String {
+        guard update.startedAt != nil else { return update.fromRevision }
+        let completed = updates.reduce(update.fromRevision) { revision, earlier in
+            earlier.toRevision == revision && earlier.phase != .completed ? earlier.fromRevision : revision
+        }
+        // A name ends with the start of the revision's digest.
+        let isWayBack = completed.split(separator: "-").last == update.toRevision.split(separator: "-").last
+        return isWayBack ? update.fromRevision : completed
+    }
+
     /// - Throws: `UserFacingError` if an update may be in progress, or if the previous revision was deleted.
-    private init(of update: ClusterUpdate, _ input: PlanInput) async throws {
+    private init(to name: String, _ input: PlanInput) async throws {
         if let running = input.ownUpdates.first(where: \.mayBeUnderWay) { throw Self.error(while: running) }
-        guard let target = input.revisions.first(where: { $0.name == update.fromRevision }) else {
-            throw UserFacingError("the previous revision, \(update.fromRevision), no longer exists")
+        guard let target = input.revisions.first(where: { $0.name == name }) else {
+            throw UserFacingError("the previous revision, \(name), no longer exists")
         }
         var reverted = input
         reverted.cluster = Self.restoring(target, in: input.cluster)
@@ -83,6 +104,7 @@ public struct RevertRequest: Sendable {
         }
         patch = ["spec": MergePatch.make(from: input.cluster.spec, to: reverted.cluster.spec)]
         self.input = reverted
+        targetRevision = name
     }
 
     /// Returns the cluster with what a revision records of its spec. Removed SSH keys stay removed.

@@ -35,7 +35,7 @@ enum RevertForm {
         let (path, needsUpdate) = (ConsolePath.update(update), revert.needsUpdate(plan))
         let profiles = revert.cluster.profiles.map { "`\($0.name) \($0.version)`" }.joined(separator: ", ")
         let consequences = [
-            "The cluster's spec gets the profiles and variables of `\(update.fromRevision)` again: \(profiles).",
+            "The cluster's spec gets the profiles and variables of `\(revert.targetRevision)` again: \(profiles).",
             needsUpdate
                 ? "The hub creates an update with the plan below. No host changes until it is approved."
                 : "No host has changed yet, so the change is only cancelled.",
