@@ -142,6 +142,14 @@ struct ChartTests {
             ])
     }
 
+    @Test("An image in place of the map that should name it is warned about", arguments: ["a:1", "[a]"])
+    func warnsAboutMissingMap(agent: String) {
+        let system = "{uri: 'registry.example/ubuntu:1\(StackFixture.pin)'}"
+        let fixture = StackFixture().with { $0.osValues = "options:\n  system: \(system)\n  agent: \(agent)" }
+        let warnings = fixture.resolved?.warnings ?? []
+        #expect(warnings.count { $0.message.hasSuffix("a map; set options.agent.uri instead") } == 1, "\(warnings)")
+    }
+
     @Test("The values of a chart are warned about in a layer without a chart")
     func warnsAboutValuesWithoutChart() {
         let warnings = StackFixture().with { $0.addOnValues += "\ncharts: {web: {size: 4}}" }.resolved?.warnings ?? []

@@ -66,7 +66,10 @@ struct UnreadValues {
                 let isMistyped = known.contains { name.count > 5 && name.isNear($0) || name.sorted() == $0.sorted() }
                 return !isRead || isMistyped ? [path] : []
             }
-            return unread(in: value, at: path, isRead: isRead || readers.contains(path))
+            let isReadWhole = isRead || readers.contains(path)
+            // Such as `agent: IMAGE` for `agent: {uri: IMAGE}`. Other sections may take a text in place of a map.
+            if path[0] == "options", !isReadWhole, value.objectValue == nil, !value.isNull { return [path] }
+            return unread(in: value, at: path, isRead: isReadWhole)
         }
     }
 
@@ -79,6 +82,9 @@ struct UnreadValues {
         }
         let (parent, name) = (Array(path.dropLast()), path.last ?? "")
         let text = { (path: [String]) in ValuePath(path.map { .field($0) }).description }
+        if let field = readers.first(where: { $0.starts(with: path) }) {
+            return "the value \(text(path)) has no effect, because it must be a map; set \(text(field)) instead"
+        }
         let below = readers.filter { $0.count >= path.count && $0.starts(with: parent) }
         let nearest = Set(below.map { $0[parent.count] }).sorted().map { ($0, name.editDistance(to: $0)) }
             .min { $0.1 < $1.1 }.map { parent + [$0.0] }
