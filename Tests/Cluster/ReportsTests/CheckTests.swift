@@ -71,6 +71,16 @@ struct CheckTests {
             ])
     }
 
+    @Test(
+        "An agent that this release does not support fails the check",
+        arguments: [(CorbelVersion.current, true), ("99.0.0", false), ("unknown", false)])
+    func findsUnsupportedAgent(version: String, isSupported: Bool) {
+        var host = EdgeHost(namespace: "default", name: "a")
+        host.agentVersion = version
+        let failures = FleetChecks.host(host).filter { $0.level == .failure }
+        #expect(failures.map(\.name) == (isSupported ? [] : ["a runs a supported agent"]))
+    }
+
     @Test("Hosts that are unreachable, not approved or revoked are reported")
     func findsHostProblems() {
         var unreachable = EdgeHost(namespace: "default", name: "a")

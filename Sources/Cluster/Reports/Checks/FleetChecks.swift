@@ -46,6 +46,14 @@ public enum FleetChecks {
                     "\(host.name) is approved", "it is waiting for approval",
                     hint: "compare its code, then run `corbel host approve \(host.name) -n \(host.namespace)`"))
         }
+        if let agent = host.agent, agent.skew() != .supported {
+            let series = AgentRelease.supportedSeries(ofHub: CorbelVersion.current).joined(separator: " and ")
+            results.append(
+                .failure(
+                    "\(host.name) runs a supported agent",
+                    "it runs \(agent.version), but Corbel \(CorbelVersion.current) supports only \(series)",
+                    hint: "give the host a supported agent (docs/how-to/update-the-agents.md)"))
+        }
         if host.isInMaintenance {
             // A host in maintenance may be powered off on purpose, so its reachability is not checked.
             return results + [
