@@ -5,7 +5,7 @@ import json
 import checks
 from lab.api import field, name
 from lab.containers import NGINX_IMAGE
-from lab.lab import CLUSTER, control_plane, edge_cluster
+from lab.lab import CLUSTER, FIRST_VERSION, control_plane, edge_cluster
 from scenario import ROLLOUT, Scenario
 
 IS_SMALL = True
@@ -53,6 +53,13 @@ def run(test: Scenario):
     test.check("the update has waited for it to settle", field(test.current(update), "status", "layers", "readySince"))
     test.expect_green()
     checks.expect_web(test, hosts)
+
+    test.say("that update is reverted")
+    lab.hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait")
+    version = lab.cluster()["spec"]["profiles"][0]["version"]
+    test.check("the revert passes over the updates that have halted", version == FIRST_VERSION, version)
+    test.expect("the workload is gone", lambda: (not lab.site.items(DEPLOYMENTS), ""))
+    test.expect_green()
 
 
 def propose(test: Scenario, version: str, manifest: dict) -> dict:

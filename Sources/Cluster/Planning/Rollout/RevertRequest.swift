@@ -74,8 +74,7 @@ public struct RevertRequest: Sendable {
         let completed = updates.reduce(update.fromRevision) { revision, earlier in
             earlier.toRevision == revision && earlier.phase != .completed ? earlier.fromRevision : revision
         }
-        // A name ends with the start of the revision's digest.
-        let isWayBack = completed.split(separator: "-").last == update.toRevision.split(separator: "-").last
+        let isWayBack = ObjectName.digest(ofRevision: completed) == ObjectName.digest(ofRevision: update.toRevision)
         return isWayBack ? update.fromRevision : completed
     }
 

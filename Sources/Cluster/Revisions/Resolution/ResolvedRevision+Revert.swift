@@ -73,8 +73,8 @@ extension Resolution {
 }
 
 extension Revert {
-    /// Whether the revision with this name may be the revert's target. A name ends with the start of its digest.
+    /// Whether the revision with this name may be the revert's target.
     public func mayLead(to revision: String) -> Bool {
-        revision.split(separator: "-").last.map { self.to.hasPrefix("sha256:\($0)") } ?? false
+        !revision.isEmpty && self.to.hasPrefix("sha256:\(ObjectName.digest(ofRevision: revision))")
     }
 }

@@ -42,6 +42,9 @@ public enum ObjectName {
         let numbers = name.split(separator: "-").suffix(3).prefix(2).map { Int($0) ?? 0 }
         return numbers.count == 2 ? (numbers[0], numbers[1]) : (0, 0)
     }
+    /// Returns the start of the digest in the name of a revision, without `sha256:`. Revisions with the same content
+    /// share it.
+    public static func digest(ofRevision name: String) -> Substring { name.split(separator: "-").last ?? "" }
     /// The Secret with the secret values of a layer's objects, for which revisions have placeholders.
     public static func layerSecret(_ layer: String, of cluster: String) -> String { "\(cluster).layer.\(layer)" }
     /// The Secret with what a cluster that has moved keeps of its first hub.

@@ -6,10 +6,8 @@ extension EdgeCluster {
     }
 
     /// Whether a revision describes the desired state. Two revisions may have the same content, for example after a
-    /// change was reverted before its update started. The last part of a revision's name identifies the content.
+    /// change was reverted before its update started.
     public func isDesiredRevision(_ revision: String) -> Bool {
-        self.latestRevision.map { Self.content(of: $0) == Self.content(of: revision) } ?? false
+        self.latestRevision.map { ObjectName.digest(ofRevision: $0) } == ObjectName.digest(ofRevision: revision)
     }
-
-    private static func content(of revision: String) -> Substring? { revision.split(separator: "-").last }
 }

@@ -30,7 +30,7 @@ public struct RestorePoint: NestedObject {
 
     /// The name of the copy of `revision` that the cluster starts with: the first revision of `epoch`.
     public var firstRevision: String {
-        let digest = self.revision.split(separator: "-").last ?? ""
+        let digest = ObjectName.digest(ofRevision: self.revision)
         return "\(ObjectName.cluster(ofRevision: self.revision))-\(self.epoch)-1-\(digest)"
     }
 }
