@@ -76,6 +76,9 @@ public struct HostImages: Sendable {
             }
     }
 
+    /// Returns the sorted IDs of the keys that may sign images. Throws `notAcceptable` if a key cannot be read.
+    public func trustedKeyIDs() async throws -> [String] { Set(try await trustedKeys().map(\.keyID)).sorted() }
+
     /// A key that cannot be read is an error, since without keys every image would pass.
     private func trustedKeys() async throws -> [SignatureVerifier] {
         guard try await files.exists(keyDirectory) else { return [] }

@@ -31,6 +31,7 @@ struct AgentServices: Sendable {
     let link: MachineLink
     let system: SystemLink
     let handover: SiteHandover
+    let images: HostImages
     let cache: ContentCache
     var localManagement: LocalManagement?
 
@@ -63,12 +64,12 @@ struct AgentServices: Sendable {
             owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
         system = SystemLink(registration, hub: hub, machine: link, trials: trials, time: effects.time, logger: logger)
         let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
+        images = HostImages(
+            keyDirectory: record.trustedKeyDirectory, files: effects.files, slots: effects.slots, logger: logger)
         var fetcher = ContentFetcher(
             registry: Registry(
                 directory: record.contentDirectory, files: effects.files, time: effects.time, random: effects.random),
-            images: HostImages(
-                keyDirectory: record.trustedKeyDirectory, files: effects.files, slots: effects.slots, logger: logger),
-            sources: { await clients.sources() }, room: { try await record.imageRoom() })
+            images: images, sources: { await clients.sources() }, room: { try await record.imageRoom() })
         // A hub at the site sends the chunks sooner than it computes a patch.
         if configuration.isLocallyManaged { fetcher.patchThreshold = .max }
         cache = ContentCache(fetcher, time: effects.time, logger: logger)
@@ -145,7 +146,7 @@ struct AgentServices: Sendable {
                 facts: facts, record: record, hub: hub, link: link, time: effects.time, sample: resources.sample,
                 isLeader: { handover.leadership.term != nil }),
             InventoryReporter(
-                registration: registration, facts: facts, effects: effects, record: record, hub: hub,
+                registration: registration, facts: facts, effects: effects, record: record, hub: hub, images: images,
                 hardware: hardware.current),
             TrialMonitor(effects: effects, record: record, isCommitted: { await link.isCommitted }),
         ]

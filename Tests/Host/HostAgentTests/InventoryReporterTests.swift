@@ -1,4 +1,5 @@
 import AgentRuntime
+import ContentDistribution
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -28,8 +29,11 @@ struct InventoryReporterTests {
             hasDatastoreMember: false)
         let record = StateStore(directory: "/var/lib/corbel", files: host.effects.files)
         try await record.prepare()
+        let images = HostImages(
+            keyDirectory: record.trustedKeyDirectory, files: host.effects.files, slots: host.effects.slots,
+            logger: RecordedLog().logger)
         return InventoryReporter(
-            registration: registration, facts: facts, effects: host.effects, record: record, hub: hub)
+            registration: registration, facts: facts, effects: host.effects, record: record, hub: hub, images: images)
     }
 
     /// Runs the reporter during `body`.
@@ -56,6 +60,22 @@ struct InventoryReporterTests {
         #expect(inventory["slotBytes"] == .integer(4 << 30))
         let room = try #require(inventory["imageRoomBytes"]?.intValue)
         #expect(room % (256 << 20) == 0, "a value that changes all the time is rounded")
+    }
+
+    @Test("A key that is added is reported within a minute, and a damaged one does not hold up the report")
+    func reportsKeys() async throws {
+        let host = try TestHost(files: Self.files) { _ in
+            HTTPResponse(Unstructured(EdgeHost(namespace: "default", name: "host-1")).json)
+        }
+        var reporter = try await reporter(host)
+        let (key, directory) = (try Signer().verifier, reporter.record.trustedKeyDirectory)
+        try await host.effects.files.makeDirectory(directory, mode: 0o700)
+        for (text, reported) in [("damaged", []), (try key.pem.text, [key.keyID])] {
+            try await host.effects.files.writeDurably("\(directory)/a.pem", Array(text.utf8), mode: 0o600)
+            try await reporter.reconcile()
+            let request = try #require(host.httpClient.calls.last { $0.method == "PATCH" })
+            #expect(EdgeHost(json: try JSONValue(parsing: request.body)).inventory.imageKeys == reported)
+        }
     }
 
     @Test("A failed report is retried after 5 seconds, and a successful one only if the EdgeHost has lost it")

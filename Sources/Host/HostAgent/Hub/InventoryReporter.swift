@@ -1,6 +1,7 @@
 import APIMachinery
 import AgentRuntime
 import CloudConfigRunner
+import ContentDistribution
 import CorbelAPI
 import Effects
 import HostStateMachine
@@ -17,6 +18,7 @@ struct InventoryReporter: Component {
     let effects: HostEffects
     let record: StateStore
     let hub: HubLink
+    let images: HostImages
     var hardware = Observed<HostHardware?>(nil)
 
     /// The granularity in bytes of the reported room for images, so that small changes cause no write.
@@ -35,8 +37,8 @@ struct InventoryReporter: Component {
     }
     let interval: Duration? = .seconds(60)
 
-    /// Reads everything once an hour and when the EdgeHost changes, and in between only the files that an OS upgrade
-    /// would discard.
+    /// Reads everything once an hour and when the EdgeHost changes, and in between only the trusted keys and the
+    /// files that an OS upgrade would discard.
     mutating func reconcile() async throws {
         let (now, version) = (effects.time.uptime, hub.session.value.instructions?.resourceVersion)
         if inventory.map({ now - $0.uptime >= .seconds(3600) }) ?? true || reported?.version != version {
@@ -47,6 +49,10 @@ struct InventoryReporter: Component {
         }
         let cas = hub.session.value.hubCAs
         inventory?.patch.inventory.hubCAs = cas
+        // A damaged key must not hold up the report. The next download names that key.
+        if let keys = try? await images.trustedKeyIDs() {
+            inventory?.patch.inventory.imageKeys = keys.count <= HostInventory.imageKeyLimit ? keys : []
+        }
         if let hardware = hardware.value { inventory?.patch.inventory.hardware = hardware }
         guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
         try await report(patch)

@@ -19,6 +19,9 @@ public struct HostInventory: NestedObject {
         public let hubCAs = Field<[String]>(
             "hubCAs", "The SHA-256 of the last 8 CAs that the host trusts for the hub.", .count(0...8),
             .each(.length(0...64)), .omitEmpty)
+        public let imageKeys = Field<[String]>(
+            "imageKeys", "The IDs of the keys, one of which has to sign an image. Empty if the host accepts any image.",
+            .count(0...HostInventory.imageKeyLimit), .each(.length(0...64)))
         public let discardedFiles = Field<[String]>(
             "discardedFiles", "The first 50 changed files in /etc that an OS upgrade would discard.",
             .count(0...HostInventory.discardedFileLimit), .each(.length(0...256)))
@@ -28,6 +31,8 @@ public struct HostInventory: NestedObject {
 
     /// The length at which `discardedFiles` is cut off.
     public static let discardedFileLimit = 50
+    /// A host with more keys reports none, since a part of them would make plans refuse images that it accepts.
+    public static let imageKeyLimit = 32
 
     public static let fields = Fields()
     public var json: JSONValue
