@@ -98,6 +98,13 @@ public struct ImageFile: Sendable {
         }
     }
 
+    /// Checks the header against the key that the header itself names. That finds a header that was changed after it
+    /// was signed, but says nothing about who has signed it.
+    public func verifyOwnSignature() throws {
+        guard signer == signerKey?.keyID else { throw Self.damage("its header is malformed") }
+        try verify(trusting: [signerKey].compactMap(\.self))
+    }
+
     /// Reads the whole file, and checks that file system and index have the digests in the header.
     public func verifyContent() async throws {
         _ = try await trailer()

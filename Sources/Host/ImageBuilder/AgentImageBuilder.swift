@@ -13,11 +13,16 @@ public struct AgentImageBuilder: Sendable {
     ///
     /// - Throws: `invalid` if it is no agent that runs on this machine and that can be replaced in its turn.
     public init(program: String, commands: any CommandRunner) async throws {
-        let output = try? await commands.run(Command(program, AgentRelease.arguments)).output
-        guard let release = AgentRelease(output: String(repairing: output ?? [])) else {
+        guard let output = try? await commands.run(Command(program, AgentRelease.arguments)).output else {
             throw EffectError(
                 .invalid,
-                "`\(program) version` prints no version: name a corbel-agent that is built for this machine")
+                "\(program) cannot be run: name the program corbel-agent for this machine, not a directory or a "
+                    + "package, and make it executable with `chmod +x`")
+        }
+        guard let release = AgentRelease(output: String(repairing: output)) else {
+            throw EffectError(
+                .invalid,
+                "`\(program) version -o json` prints no version: name a corbel-agent that is built for this machine")
         }
         guard release.has(.agentImages) else {
             throw EffectError(

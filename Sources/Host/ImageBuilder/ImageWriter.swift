@@ -39,7 +39,12 @@ public struct ImageWriter: Sendable {
     /// removed afterwards.
     func withTree(_ body: (RootTree, _ scratch: String) async throws -> BuiltImage) async throws -> BuiltImage {
         // Only its owner may enter it, since a tree has setuid programs.
-        let scratch = String(try await tools.run("mktemp", ["--directory", "\(path).XXXXXX"]).dropLast())
+        guard let made = try? await tools.run("mktemp", ["--directory", "\(path).XXXXXX"]) else {
+            try Task.checkCancellation()
+            throw EffectError(
+                .invalid, "cannot write \(path): with --out, name a file in a directory that exists and is writable")
+        }
+        let scratch = String(made.dropLast())
         do {
             let image = try await body(RootTree(directory: "\(scratch)/tree", files: files, tools: tools), scratch)
             try await files.remove(scratch)
@@ -60,7 +65,10 @@ public struct ImageWriter: Sendable {
         // The access control lists of the journal, which this leaves out, are set again at each boot.
         try await tools.run("mksquashfs", [tree.directory, partial, "-quiet", "-no-progress"] + format + options)
         try await secureBoot?.appendHashTree(to: partial)
-        progress(key == nil ? "indexing the image; without --key, it is unsigned" : "indexing and signing the image")
+        if key == nil {
+            progress("warning: without --key, the image is unsigned, and hosts with trusted keys refuse it")
+        }
+        progress(key == nil ? "indexing the image" : "indexing and signing the image")
         let digest = try await ImageFile.seal(at: partial, header: header, inventory: inventory, key: key, files: files)
         try await tools.run("mv", ["--no-target-directory", partial, path])
         return BuiltImage(header: header, digest: digest, isFIPS: isFIPS)

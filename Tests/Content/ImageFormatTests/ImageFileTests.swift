@@ -51,6 +51,16 @@ struct ImageFileTests {
         }
     }
 
+    @Test("A summary names the signer only of a header that has not been changed")
+    func summarizes() async throws {
+        var bytes = try await sealed([1, 2])
+        let sound = try await ImageSummary(of: ImageBytes(bytes))
+        #expect(try sound.signer == Self.key.verifier.keyID && sound.header == Self.header && sound.damage == nil)
+        bytes[bytes.count - 80] ^= 1
+        let changed = try await ImageSummary(of: ImageBytes(bytes))
+        #expect(changed.signer == nil && changed.damage?.contains("signature is wrong") == true)
+    }
+
     @Test(
         "The signature covers every part of the file",
         arguments: [

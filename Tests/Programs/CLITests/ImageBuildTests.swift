@@ -102,7 +102,9 @@ struct ImageBuildTests {
             _ = try await Self.shell(Self.agents, at: hub)
             let refusals = [
                 ("--from missing", "there is no agent at"),
-                ("--from text", "prints no version"),
+                ("--from text", "cannot be run"), ("--from .", "cannot be run"),
+                ("--from /bin/true", "prints no version"),
+                ("--from first --out absent/a.img", "a directory that exists"),
                 ("--from old", "has the version 0.0.9"),
                 ("--from first --kubeconfig absent", "absent"),
             ]
@@ -116,10 +118,14 @@ struct ImageBuildTests {
             #expect(built.code == 0 && built.results.contains("agent:0.1.0@sha256:"), "\(built.progress)")
             let again = try await Self.image("agent --key a.key --from first", at: hub)
             #expect(again.code == 1 && again.progress.contains("corbel image push agent-0.1.0.img"))
+
+            let listed = try await Self.image("list -o json", at: hub).json["images"]?.arrayValue?.first
+            #expect(built.results.hasSuffix("@\(listed?["digest"]?.stringValue ?? "none")\n"))
+            #expect(listed?["signer"]?.stringValue?.count == 64)
         }
     }
 
-    @Test("Two images are compared, but not if one is damaged")
+    @Test("Two images are compared, and a damaged one is neither compared nor pushed")
     func difference() async throws {
         try await TestHub.run { hub in
             _ = try await Self.shell(Self.agents, at: hub)
@@ -136,6 +142,8 @@ struct ImageBuildTests {
                 let run = try await Self.image("diff \(files)", at: hub)
                 #expect(run.code == 1 && run.results.isEmpty && run.progress.contains("second.img"), "\(run.progress)")
             }
+            let pushed = try await Self.image("push second.img", at: hub)
+            #expect(pushed.code == 1 && pushed.progress.contains("the image is damaged"), "\(pushed.progress)")
         }
     }
 }

@@ -172,7 +172,10 @@ public struct ImageMirror: Sendable {
     ) async throws -> ImageReference {
         _ = progress("reading \(path)")
         // A file without a header counts as an OS image. Hosts decide whether they accept it.
-        let image = try? await ImageFile.read(at: path, files: files)
+        let image = try await ImageFile(ImageBytes(path: path, files: files))
+        if image == nil { _ = progress("warning: \(path) is truncated, or not from `corbel image`: it has no header") }
+        // A host would take the wrong chunks for a bad transfer, and fetch them again and again.
+        try await image?.verifyContent()
         let type = image?.header.kind.mediaType ?? .systemImage
         let file = try await Descriptor.describing(files.stream(path), as: type)
         let root = try SourceImage.manifest(ofFile: file)

@@ -160,7 +160,7 @@ public struct MediaBuilder: Sendable {
         let architecture = Architecture(rawValue: image.header.architecture) ?? .local
         try image.header.require(kind: .system, architecture: architecture.rawValue)
         try DiskLayout.check(slotSize: slotSize, imageSize: image.size)
-        try image.verify(trusting: [image.signerKey].compactMap(\.self))
+        try image.verifyOwnSignature()
         try await image.verifyContent()
         var hash = SHA256Digest()
         for offset in stride(from: 0, to: image.size, by: 4 << 20) {
