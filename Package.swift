@@ -381,7 +381,7 @@ let package = Package(
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
                 "Etcd", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore",
-                "Helm", "OCI",
+                "Helm", "ImageFormat", "OCI",
                 "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "Alerts", "ClusterControllers",
                 "EdgeClusterController", "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers",
                 "Provisioning", "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit",

@@ -3,7 +3,7 @@ public import OCI
 
 /// What an image file contains, and for which machines.
 public struct ImageHeader: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable {
+    public enum Kind: String, Sendable, Hashable, CaseIterable {
         /// An operating system, which is written to a slot.
         case system
         /// Kubernetes, as a system extension.

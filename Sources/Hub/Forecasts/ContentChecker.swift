@@ -41,7 +41,9 @@ public struct ContentChecker: Sendable {
         if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
         check.findings += try await missingARM64Images(of: target)
         if target.agentImage != running?.agentImage { check.findings += try await missingAgentImage(of: target) }
-        check.findings += try await software.findings(of: target, after: running, in: cluster)
+        let ofImages = try await software.check(target, after: running, in: cluster)
+        check.findings += ofImages.findings
+        check.imageSigners = ofImages.signers
         return check
     }
 

@@ -66,6 +66,43 @@ struct AgentCheckTests {
         #expect(!isRisk(revision(agent: "b")) && !isRisk(revision(agent: nil, os: "e")))
     }
 
+    /// Returns the findings about signatures of a change that adds the agent image `b` to the OS image `a`.
+    private func signatureFindings(
+        os: String = "ours", agent: String = "ours", keys: [String] = ["ours"], joins: Bool = false,
+        booted: Character = "0"
+    ) -> [String] {
+        func digest(_ digit: Character) -> String { "sha256:" + String(repeating: digit, count: 64) }
+        var host = EdgeHost(namespace: "default", name: "h1")
+        host.inventory.architecture = .amd64
+        host.inventory.imageKeys = keys
+        host.os.digest = digest(booted)
+        var (old, new) = (revision(agent: nil), revision(agent: "b"))
+        (old.name, new.name) = ("old", "new")
+        let content = ContentCheck { $0.imageSigners = [digest("a"): os, digest("b"): agent] }
+        return Preflight(
+            of: plan(from: old, to: new), to: new, joining: joins ? ["h1"] : [],
+            cluster: EdgeCluster(namespace: "default", name: "berlin"), hosts: [host], updates: [], revisions: [old],
+            content: content, now: Timestamp(seconds: 0)
+        ).findings.filter { $0.reason == .imageNotTrusted }.map(\.summary)
+    }
+
+    @Test("A new image that none of a host's keys has signed blocks the plan")
+    func untrustedImage() {
+        #expect(signatureFindings() == [] && signatureFindings(agent: "theirs", keys: []) == [])
+        #expect(signatureFindings(agent: "") == ["blocks: r/agent:1 is not signed, but h1 trusts only ours"])
+        #expect(
+            signatureFindings(agent: "theirs") == [
+                "blocks: r/agent:1 is signed with the key theirs, but h1 trusts only ours"
+            ])
+    }
+
+    @Test("The image that the cluster runs is checked only for a joining host that has not booted it")
+    func untrustedRunningImage() {
+        #expect(signatureFindings(os: "theirs") == [])
+        #expect(signatureFindings(os: "theirs", joins: true).count == 1)
+        #expect(signatureFindings(os: "theirs", joins: true, booted: "a") == [])
+    }
+
     @Test(
         "A hub supports the agents of its own minor version and of the one before",
         arguments: [

@@ -1,5 +1,6 @@
 """Under traffic, a hub of the previous release is upgraded, and then its agents. Broken agents are rolled back."""
 
+import json
 import os
 from pathlib import Path
 
@@ -56,6 +57,7 @@ def run(test: Scenario):
     test.check("only the agents have restarted", restarted == {"corbel-agent"}, restarted)
     add_spare(test, members, spare, image)
     keep_agent(test, hosts, spare, image)
+    trust_another_key(test, hosts)
 
 
 def start_previous_release(test: Scenario) -> list[Host]:
@@ -84,6 +86,7 @@ def upgrade_hub(test: Scenario, hosts: list[Host]):
 
 
 def refuse_unsigned_agent(test: Scenario, hosts: list[Host]):
+    """Hosts check a signature themselves. An agent that does not report its keys leaves the plan no way to."""
     lab, before = test.lab, processes.Snapshot(hosts)
     image = lab.publish_agent(lab.directory / "bin/corbel-agent", key=systems.signing_key("stranger"))
     update = test.propose(lab.agent_change("1.0.1", image))
@@ -145,3 +148,22 @@ def keep_agent(test: Scenario, hosts: list[Host], host: Host, image: str):
     host.run("sh", "-ec", "cd /var/lib/corbel/agents/*; rm corbel-agent; systemctl restart corbel-agent")
     expect_agent(test, [host], image)
     test.expect_green(checks.names(hosts))
+
+
+def trust_another_key(test: Scenario, hosts: list[Host]):
+    lab, key = test.lab, systems.signing_key("stranger")
+    image = lab.publish_agent(lab.directory / "bin/corbel-agent", key=key)
+    update = test.propose(lab.agent_change("1.0.5", image))
+    findings = test.expect_forecast(update).get("findings", [])
+    is_blocked = any(finding["reason"] == "ImageNotTrusted" for finding in findings)
+    test.check("the plan blocks an agent that a stranger has signed", is_blocked, findings)
+    for host in hosts:
+        host.path("/var/lib/corbel/trusted-keys/stranger.pem").write_text(key.with_suffix(".pub").read_text())
+
+    def is_safe():
+        plan = json.loads(lab.hub.attempt("plan", CLUSTER, "-o", "json").stdout)["clusters"][0]
+        return field(plan, "forecast", "safe") is True, plan["findings"]
+
+    test.expect("the plan is safe once the hosts trust that key", is_safe)
+    test.roll_out(update)
+    expect_agent(test, hosts, image)

@@ -46,6 +46,7 @@ public struct ClusterPlan: Sendable, Hashable {
         json["findings"] = preflight?.json
         json["contentCheck"] = preflight?.content?.json
         json["contentCheck"]?["findings"] = nil
+        json["contentCheck"]?["imageSigners"] = nil
         json["fallback"] = preflight?.fallback.map { .string($0) }
         json["downloadBytes"] = images.downloadBytes.map { .integer($0) }
         json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }

@@ -177,9 +177,10 @@ public struct PlanDraft: Sendable {
         inputs.append(input)
     }
 
-    /// Checks a change, or the unchanged revision of a cluster that is being created and may still lack something.
+    /// Checks a change, or an unchanged revision that hosts have yet to install and that may lack something for them.
     private func contentCheck(of plan: ClusterPlan, from input: PlanInput) async throws -> ContentCheck? {
-        guard plan.plan.hasChanges || input.before?.isProvisioning == true else { return nil }
+        let addsHosts = input.before?.isProvisioning == true || plan.membership.contains(where: \.joins)
+        guard plan.plan.hasChanges || addsHosts else { return nil }
         var check = try await input.planning.check(plan.revision, of: input.cluster)
         // A site refuses objects while their webhooks are starting, and reports those that it goes on refusing.
         if !plan.plan.hasChanges { check.findings.removeAll { $0.reason == .objectRefused } }

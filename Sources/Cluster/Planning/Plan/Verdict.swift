@@ -26,6 +26,10 @@ public struct Verdict: Sendable, Hashable {
                 let problem = UserFacingError("\(name): \(finding.message)", hint: finding.remedy)
                 if needsApproval { warnings.append(problem.message) } else { errors.append(problem) }
             }
+            for finding in plan.preflight?.findings ?? []
+            where finding.reason == .imageNotTrusted && (!needsApproval || plan.provisioning != nil) {
+                warnings.append("\(name): \(finding.message); \(finding.remedy)")
+            }
             // No approval shows what blocks a new cluster.
             guard plan.plan.fromRevision == nil || plan.provisioning != nil else { continue }
             for finding in plan.preflight?.content?.findings ?? []

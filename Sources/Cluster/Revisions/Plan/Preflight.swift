@@ -18,6 +18,8 @@ public struct Preflight: Sendable, Hashable {
     public let fallback: String?
     /// Whether the change needs an approval. Joining hosts need none.
     let awaitsApproval: Bool
+    /// Whether the cluster is new, or gets new hosts.
+    private let addsHosts: Bool
 
     /// - Parameters:
     ///   - target: The plan's target revision.
@@ -43,6 +45,7 @@ public struct Preflight: Sendable, Hashable {
             + Self.unsupportedWitness(of: cluster, with: target) + Self.unavailableFencing(of: cluster, hosts)
             + Self.outdatedAgents(on: hosts, for: target, plan, of: cluster, joining: joining)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
+        addsHosts = plan.fromRevision == nil || isPending || !joining.isEmpty
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter
         fallback =
@@ -90,6 +93,10 @@ public struct Preflight: Sendable, Hashable {
         if lacksImage, let finding = Self.missingImage(of: target, for: downloading, hosts) { all.append(finding) }
         let needsKubernetes = affected.contains { $0.impact >= .rollingUpgrade || joining.contains($0.name) }
         if lacksKubernetesImage, needsKubernetes { all.append(Self.missingKubernetesImage(of: target)) }
+        let names = Set(affected.map(\.name))
+        all += Self.untrustedImages(
+            of: target, after: revisions.first { $0.name == plan.fromRevision }, signers: content?.imageSigners ?? [:],
+            on: hosts.filter { names.contains($0.name) }, joining: joining)
         findings = Self.sorted(all + ofContent)
     }
 
@@ -139,8 +146,14 @@ public struct Preflight: Sendable, Hashable {
         let drains: [Finding.Reason?] = [
             .podDoesNotFit, .drainBlocked, .podNotReplaced, .workloadsUnknown, .virtualMachineNotMigrated,
         ]
-        let change = findings.contains { drains.contains($0.reason) } ? "leave" : "join"
-        let title = awaitsApproval ? "Before you approve:" : "Before its hosts can \(change):"
+        let title =
+            if awaitsApproval {
+                "Before you approve:"
+            } else if findings.contains(where: { drains.contains($0.reason) }) {
+                "Before its hosts can leave:"
+            } else {
+                addsHosts ? "Before its hosts can join:" : "Problems of the running cluster:"
+            }
         let lines = findings.flatMap { ["    \($0.summary)", "        \($0.remedy)"] }
         return ([title] + lines).joined(separator: "\n") + "\n"
     }

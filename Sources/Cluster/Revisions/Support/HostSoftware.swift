@@ -19,14 +19,14 @@ public struct HostSoftware: Sendable {
         of revision: ClusterRevision, on architecture: Architecture, inventories: [String: ImageInventory],
         hosts: [EdgeHost] = []
     ) {
-        let isARM64 = architecture == .arm64
+        let images = revision.imageFiles(for: architecture)
         self.revision = revision
         self.hosts = hosts.filter { $0.inventory.architecture == architecture }
-        osImage = isARM64 ? revision.arm64OSImage ?? "" : revision.osImage
+        osImage = images.system ?? revision.osImage
         os = revision.isAgentMode ? ImageInventory() : inventories[osImage]
         // Without a Kubernetes image, the OS image contains Kubernetes.
-        kubernetes = inventories[(isARM64 ? revision.arm64KubernetesImage : revision.kubernetesImage) ?? osImage]
-        agentOfImage = (isARM64 ? revision.arm64AgentImage : revision.agentImage).flatMap { inventories[$0]?.agent }
+        kubernetes = inventories[images.kubernetes ?? osImage]
+        agentOfImage = images.agent.flatMap { inventories[$0]?.agent }
     }
 
     /// Returns the problems that a change to this software introduces. One that the cluster has already must not hold

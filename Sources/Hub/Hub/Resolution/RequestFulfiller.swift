@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import Helm
 import HubRegistry
+import ImageFormat
 import OCI
 import PKI
 import Packs
@@ -170,6 +171,10 @@ struct RequestFulfiller: Sendable {
         guard let image = ImageReference(reference) else { return .failure("\(reference) is not the name of an image") }
         guard let digest = try await registry.imageFile(image, of: type, in: project) else {
             let noun = type == .systemImage ? "OS image" : type == .agentImage ? "agent image" : "Kubernetes image"
+            for kind in ImageHeader.Kind.allCases
+            where try await registry.imageFile(image, of: kind.mediaType, in: project) != nil {
+                return .failure("\(reference) is \(kind.noun), and no \(noun): name another image")
+            }
             return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
         return .text(Array(digest.description.utf8))

@@ -102,6 +102,13 @@ public struct ClusterRevision: TypedResource, JSONView {
     /// The OS images, Kubernetes images and agent images of all architectures.
     public var imageFiles: [String] { systemImages + kubernetesImages + agentImages }
 
+    /// Returns the image files for the hosts of one architecture; `nil` for each that the revision does not have.
+    public func imageFiles(for architecture: Architecture) -> (system: String?, kubernetes: String?, agent: String?) {
+        architecture == .arm64
+            ? (isAgentMode ? nil : self.arm64OSImage, self.arm64KubernetesImage, self.arm64AgentImage)
+            : (isAgentMode ? nil : self.osImage, self.kubernetesImage, self.agentImage)
+    }
+
     /// The architectures that the revision has all images for. An image that is named for both is one for ARM64.
     public var architectures: [Architecture] {
         var pairs: [(image: String, arm64: String?)] = isAgentMode ? [] : [(self.osImage, self.arm64OSImage)]

@@ -5,6 +5,10 @@ public struct ContentCheck: NestedObject {
             "dryRunObjects", "The number of objects that the site's API server has checked in a dry run.")
         public let offlineObjects = Field<Int>("offlineObjects", "The number of objects that were checked offline.")
         public let findings = Field<[Finding]>("findings", "The problems of the objects and images.")
+        public let imageSigners = Field<[String: String]>(
+            "imageSigners",
+            "The ID of the key that has signed each image file, by its digest. Empty if it is unsigned.",
+            .omitEmpty)
     }
 
     public static let fields = Fields()

@@ -68,6 +68,10 @@ public struct Finding: NestedObject {
         case kubernetesImageMissing = "KubernetesImageMissing"
         /// The same for the agent image.
         case agentImageMissing = "AgentImageMissing"
+        /// An image file is of another kind or architecture than its field needs, or was changed after it was signed.
+        case imageUnusable = "ImageUnusable"
+        /// A host trusts only other keys than the one that has signed an image.
+        case imageNotTrusted = "ImageNotTrusted"
         /// An agent lacks a capability that a field needs.
         case agentCapabilityMissing = "AgentCapabilityMissing"
         /// The hub does not support the version of an agent, or an agent image is older than the OS image's agent.
