@@ -117,6 +117,7 @@ struct HostsPage: Page {
         columns.append(TableColumn("State", sortedBy: \.status.label, cell: stateCell))
         columns.append(TableColumn("Cluster", sortedBy: { $0.cluster ?? "" }, cell: Self.clusterCell))
         columns.append(TableColumn("OS image", sortedBy: { $0.system ?? "" }, cell: Self.systemCell))
+        columns.append(TableColumn("Agent", sortedBy: { $0.agentVersion ?? "" }, cell: Self.agentCell))
         columns.append(TableColumn("Address", cell: { (row: HostRow) in row.address.map(HTML.code) ?? HTML.dash }))
         columns.append(TableColumn("Hardware", sortedBy: { $0.memoryBytes ?? 0 }, cell: { HTML.value($0.hardware) }))
         columns.append(TableColumn("Labels", cell: Self.labelsCell))
@@ -140,6 +141,12 @@ struct HostsPage: Page {
     private static func systemCell(_ row: HostRow) -> HTML {
         guard let system = row.system else { return .dash }
         return HTML([HTML(text: system), .muted(row.slot.map { " slot \($0.rawValue)" } ?? "")])
+    }
+
+    private static func agentCell(_ row: HostRow) -> HTML {
+        guard let version = row.agentVersion else { return .dash }
+        let isSupported = AgentRelease(version: version, capabilities: []).skew() == .supported
+        return HTML([HTML(text: version), .detail(isSupported ? "" : "not supported")])
     }
 
     private static func labelsCell(_ row: HostRow) -> HTML {

@@ -23,6 +23,7 @@ struct HostRow: Sendable {
     let system: String?
     /// The booted slot.
     let slot: Slot?
+    let agentVersion: String?
     let processors: Int?
     let memoryBytes: Int64?
     let model: String?
@@ -44,6 +45,7 @@ struct HostRow: Sendable {
         address = host.address
         system = os.version
         slot = os.slot
+        agentVersion = host.agentVersion
         processors = inventory.processors
         memoryBytes = inventory.memoryBytes
         model = inventory.hardware.model
@@ -59,6 +61,6 @@ struct HostRow: Sendable {
     /// The processors and the memory, in words; `nil` until the host has reported them.
     var hardware: String? {
         let parts = [processors.map { "\($0) CPUs" }, memoryBytes.map(ByteCount.text)].compactMap(\.self)
-        return parts.isEmpty ? nil : parts.joined(separator: ", ")
+        return parts.isEmpty ? nil : parts.map { $0.replacing(" ", with: "\u{A0}") }.joined(separator: ", ")
     }
 }
