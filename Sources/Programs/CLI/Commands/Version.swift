@@ -35,6 +35,10 @@ struct Version: TerminalCommand {
             if let hub {
                 let list = { (key: String) in (hub[key]?.stringList ?? []).joined(separator: ", ") }
                 text += "agents: \(list("agentVersions")), with the capabilities \(list("capabilities"))\n"
+                if let version = hub["version"]?.stringValue, version != CorbelVersion.current {
+                    context.progress.event(
+                        "warning: the hub is of the release \(version); use the corbel command of that release")
+                }
             }
         }
         return 0
