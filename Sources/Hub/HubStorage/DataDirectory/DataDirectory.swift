@@ -68,8 +68,8 @@ public struct DataDirectory: Sendable {
     }
 
     private func writtenVersion(_ versionPath: String) async throws -> Int {
-        let text = String(repairing: try await files.read(versionPath, limit: 64))
-        guard let found = Int(text.filter { !$0.isWhitespace }) else {
+        let text = String(repairing: try await files.read(versionPath, limit: 64)).filter { !$0.isWhitespace }
+        guard let found = Int(text) else {
             throw StatusError(.invalid, "\(versionPath): \"\(text.prefix(20))\" is not a version of a data directory")
         }
         guard found <= Self.version else {
