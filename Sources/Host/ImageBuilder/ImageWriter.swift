@@ -38,13 +38,15 @@ public struct ImageWriter: Sendable {
     /// Calls `body` with a tree whose directory does not exist yet, and with a directory for other files. Both are
     /// removed afterwards.
     func withTree(_ body: (RootTree, _ scratch: String) async throws -> BuiltImage) async throws -> BuiltImage {
-        // Only its owner may enter it, since a tree has setuid programs.
-        guard let made = try? await tools.run("mktemp", ["--directory", "\(path).XXXXXX"]) else {
-            try Task.checkCancellation()
+        let scratch: String
+        do {
+            // Only its owner may enter it, since a tree has setuid programs.
+            scratch = String(try await tools.run("mktemp", ["--directory", "\(path).XXXXXX"]).dropLast())
+        } catch let error as EffectError {
             throw EffectError(
-                .invalid, "cannot write \(path): with --out, name a file in a directory that exists and is writable")
+                .invalid,
+                "cannot write \(path): with --out, name a file in a directory that exists and is writable (\(error))")
         }
-        let scratch = String(made.dropLast())
         do {
             let image = try await body(RootTree(directory: "\(scratch)/tree", files: files, tools: tools), scratch)
             try await files.remove(scratch)
