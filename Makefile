@@ -231,10 +231,10 @@ format: ## formats the Swift sources in place
 reference: debug-tests ## regenerates the API and CLI reference in docs/reference
 	UPDATE_REFERENCE=1 swift test --skip-build --filter '^CLITests\.ReferenceTests'
 
-api-schema: debug-tests ## records compatible changes of the kinds in Tests/API/schema.tsv, which `make check` compares
+api-schema: debug-tests ## records compatible changes of the kinds in Tests/Architecture/schema.tsv, which `make check` compares
 	UPDATE_API_SCHEMA=1 swift test --skip-build --filter '^ArchitectureTests\.APICompatibilityTests'
 
-golden: debug-tests ## regenerates the configuration that each distribution gives its hosts, in Tests/Host/Golden
+golden: debug-tests ## regenerates the configuration that each distribution gives its hosts, in Tests/Modules/Host/Golden
 	UPDATE_GOLDEN=1 swift test --skip-build --filter '^DistributionsTests\.ContractTests'
 
 kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, after a change of the tests' Kubernetes

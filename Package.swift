@@ -467,134 +467,135 @@ let package = Package(
             "Fuzz/FuzzTargets",
             ["CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig"]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
-        tests("ArchitectureTests", ["CorbelAPI"]),
-        tests("Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
-        tests("Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
-        tests("Core/DigestsTests", ["Digests"]),
-        tests("Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
-        tests("Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
-        tests("Core/HTMLTests", ["HTML"]),
+        tests("Architecture/ArchitectureTests", ["CorbelAPI"]),
+        tests("Modules/Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
+        tests("Modules/Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
+        tests("Modules/Core/DigestsTests", ["Digests"]),
+        tests("Modules/Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
+        tests("Modules/Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
+        tests("Modules/Core/HTMLTests", ["HTML"]),
         tests(
-            "Core/NetworkingTests",
+            "Modules/Core/NetworkingTests",
             ["Effects", "Networking", "TestSupport", "CorbelAPI", "EffectsLinux", nioCore, nioEmbedded, nioPosix]),
         tests(
-            "Core/PKITests",
+            "Modules/Core/PKITests",
             ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
-        tests("Core/YAMLTests", ["CorbelAPI", "YAML"]),
-        tests("Kubernetes/APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
+        tests("Modules/Core/YAMLTests", ["CorbelAPI", "YAML"]),
+        tests("Modules/Kubernetes/APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
         tests(
-            "Kubernetes/APIServerTests",
+            "Modules/Kubernetes/APIServerTests",
             [
                 "CorbelAPI", "Effects", "APIMachinery", "APIServer", "ResourceClient", "ResourceStore",
                 "ClientConformance", "TestSupport", logging,
             ]),
-        tests("Kubernetes/ControlLoopTests", ["CorbelAPI", "ControlLoop"]),
+        tests("Modules/Kubernetes/ControlLoopTests", ["CorbelAPI", "ControlLoop"]),
         tests(
-            "Kubernetes/ControllerRuntimeTests",
+            "Modules/Kubernetes/ControllerRuntimeTests",
             [
                 "CorbelAPI", "Effects", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
                 "ResourceClient", "ResourceStore", "ClusterControllers", "TestSupport", logging,
             ]),
         tests(
-            "Kubernetes/HTTPServerTests",
+            "Modules/Kubernetes/HTTPServerTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIServer", "HTTPServer",
                 "ResourceClient", "ResourceStore", "TestSupport", logging, nioCore, nioEmbedded, nioHPACK, nioHTTP2,
                 nioPosix,
             ]),
-        tests("Kubernetes/ResourceStoreTests", ["CorbelAPI", "ResourceStore", "StoreConformance", "TestSupport"]),
         tests(
-            "Kubernetes/StoreEtcdTests",
+            "Modules/Kubernetes/ResourceStoreTests", ["CorbelAPI", "ResourceStore", "StoreConformance", "TestSupport"]),
+        tests(
+            "Modules/Kubernetes/StoreEtcdTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "Etcd", "ResourceStore", "StoreEtcd",
                 "StoreConformance",
                 "TestSupport", logging,
             ]),
         tests(
-            "Kubernetes/StoreSQLiteTests",
+            "Modules/Kubernetes/StoreSQLiteTests",
             ["CorbelAPI", "ResourceStore", "StoreSQLite", "StoreConformance", "TestSupport", grdb]),
         tests(
-            "Content/BundlesTests",
+            "Modules/Content/BundlesTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "Bundles", "ContentStore", "OCI", "Registry",
                 "TestSupport",
             ]),
-        tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport", "Workers"]),
+        tests("Modules/Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport", "Workers"]),
         tests(
-            "Content/ImageFormatTests",
+            "Modules/Content/ImageFormatTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ContentStore", "ImageFormat", "OCI", "TestImages",
                 "TestSupport",
             ]),
         tests(
-            "Content/PacksTests",
+            "Modules/Content/PacksTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "Helm", "OCI", "Packs", "Registry",
                 "TestSupport", "Workers", "Networking",
             ]),
         tests(
-            "Content/RegistryClientTests",
+            "Modules/Content/RegistryClientTests",
             ["CorbelAPI", "Effects", "ContentStore", "OCI", "RegistryClient", "TestSupport"]),
         tests(
-            "Content/RegistryTests",
+            "Modules/Content/RegistryTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ResourceStore", "ContentStore", "OCI", "Registry",
                 "TestSupport",
             ]),
         tests(
-            "Content/SnapshotsTests",
+            "Modules/Content/SnapshotsTests",
             ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "Snapshots", "TestSupport", "ContentStore"]),
-        tests("Cluster/AlertsTests", ["CorbelAPI", "ControlLoop", "Alerts"]),
+        tests("Modules/Cluster/AlertsTests", ["CorbelAPI", "ControlLoop", "Alerts"]),
         tests(
-            "Cluster/ClusterControllersTests",
+            "Modules/Cluster/ClusterControllersTests",
             [
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
                 "HubSync", "Revisions", "ControllerTestSupport", "Disruption",
             ]),
-        tests("Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
+        tests("Modules/Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
         tests(
-            "Cluster/EdgeClusterControllerTests",
+            "Modules/Cluster/EdgeClusterControllerTests",
             [
                 "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync", "Revisions",
                 "ControllerTestSupport",
             ]),
         tests(
-            "Cluster/HubSyncTests",
+            "Modules/Cluster/HubSyncTests",
             ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "ControllerTestSupport", "Revisions"]),
         tests(
-            "Cluster/ObjectChecksTests",
+            "Modules/Cluster/ObjectChecksTests",
             [
                 "CorbelAPI", "YAML", "APIMachinery", "KubeClient", "ResourceClient", "ObjectChecks", "Revisions",
                 "TestKubernetes", "TestSupport",
             ]),
         tests(
-            "Cluster/PlanningTests",
+            "Modules/Cluster/PlanningTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "ImageFormat", "OCI", "Registry",
                 "Operations", "Planning", "Profiles", "Reports", "Revisions", "TestSupport",
             ]),
         tests(
-            "Cluster/ProfilesTests",
+            "Modules/Cluster/ProfilesTests",
             [
                 "CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Reports", "Revisions", "Distributions",
                 "HostStateMachine", "TestSupport",
             ]),
         tests(
-            "Cluster/ProvidersTests",
+            "Modules/Cluster/ProvidersTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "Providers", "Provisioning", "TestSupport",
                 cryptoExtras,
             ]),
-        tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
-        tests("Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),
-        tests("Cluster/RevisionsTests", ["CorbelAPI", "Reports", "Revisions"]),
-        tests("Host/CloudConfigTests", ["CorbelAPI", "YAML", "CloudConfig"]),
+        tests("Modules/Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
+        tests("Modules/Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),
+        tests("Modules/Cluster/RevisionsTests", ["CorbelAPI", "Reports", "Revisions"]),
+        tests("Modules/Host/CloudConfigTests", ["CorbelAPI", "YAML", "CloudConfig"]),
         tests(
-            "Host/DatastoresTests",
+            "Modules/Host/DatastoresTests",
             ["CorbelAPI", "Effects", "Datastores", "Distributions", "HostStateMachine", "TestSupport"]),
-        tests("Host/DistributionsTests", ["CorbelAPI", "Distributions", "HostStateMachine"]),
+        tests("Modules/Host/DistributionsTests", ["CorbelAPI", "Distributions", "HostStateMachine"]),
         tests(
-            "Host/HostAgentTests",
+            "Modules/Host/HostAgentTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "WebUI", "Bundles",
@@ -605,26 +606,30 @@ let package = Package(
                 "LocalUI", "SiteServices", "HostRegistration", "Simulator", "TestImages", "TestKubernetes",
                 "TestSupport", logging,
             ]),
-        tests("Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
-        tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
+        tests("Modules/Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests(
-            "Host/HostLinuxTests",
+            "Modules/Host/HostDiskTests",
+            ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
+        tests(
+            "Modules/Host/HostLinuxTests",
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "HostLinux", "HostStateMachine",
                 "TestSupport",
             ]),
-        tests("Host/HostStateMachineTests", ["CorbelAPI", "HostStateMachine"]),
+        tests("Modules/Host/HostStateMachineTests", ["CorbelAPI", "HostStateMachine"]),
         tests(
-            "Host/ImageBuilderTests",
+            "Modules/Host/ImageBuilderTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ImageFormat", "OCI", "HostDisk", "ImageBuilder",
                 "TestSupport",
             ]),
-        tests("Host/LocalUITests", ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", "PKI", logging]),
-        tests("Host/NetworkInstallTests", ["APICore", "ContentStore", "OCI", "NetworkInstall"]),
-        tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
-            "Hub/ConsoleTests",
+            "Modules/Host/LocalUITests",
+            ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", "PKI", logging]),
+        tests("Modules/Host/NetworkInstallTests", ["APICore", "ContentStore", "OCI", "NetworkInstall"]),
+        tests("Modules/Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
+        tests(
+            "Modules/Hub/ConsoleTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIMachinery", "APIServer", "ResourceClient",
                 "ResourceStore", "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Workers", "Profiles",
@@ -632,14 +637,14 @@ let package = Package(
                 "Identity", "TestSupport", logging,
             ]),
         tests(
-            "Hub/HostRegistrationTests",
+            "Modules/Hub/HostRegistrationTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "ResourceStore", "HubSync", "Revisions", "AgentRuntime", "HostAgent", "HostStorage",
                 "HubConnection", "History", "HostRegistration", "SiteGateway", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
-            "Hub/HubTests",
+            "Modules/Hub/HubTests",
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
@@ -649,22 +654,22 @@ let package = Package(
                 "ClientConformance", "TestImages", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
-            "Hub/IdentityTests",
+            "Modules/Hub/IdentityTests",
             [
                 "CorbelAPI", "Effects", "PKI", "APIServer", "ResourceClient", "ResourceStore", "Accounts", "Identity",
                 "TestSupport", crypto, logging,
             ]),
         tests(
-            "Simulation/SimulatorTests",
+            "Modules/Simulation/SimulatorTests",
             [
                 "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync", "Revisions",
                 "HostStateMachine", "Simulator", "TestSupport",
             ]),
         tests(
-            "Programs/AgentProgramTests",
+            "Modules/Programs/AgentProgramTests",
             ["CorbelAPI", "Daemon", "EffectsLinux", "CloudConfig", "HostAgent", "corbel-agent", "TestSupport"]),
         tests(
-            "Programs/CLITests",
+            "Modules/Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "Bundles", "ContentStore", "OCI", "RegistryClient",
@@ -673,7 +678,7 @@ let package = Package(
                 argumentParser, logging,
             ]),
         tests(
-            "Programs/ServeTests",
+            "Modules/Programs/ServeTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm",

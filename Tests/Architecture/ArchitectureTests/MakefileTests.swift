@@ -3,9 +3,6 @@ import Testing
 
 @Suite("Makefile")
 struct MakefileTests {
-    private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
-
     /// Makes releases of a copy of the package, and lists the last one. The programs are scripts, and `MAKE=true` takes
     /// the place of their build.
     private static let releases = """
@@ -43,7 +40,7 @@ struct MakefileTests {
         let (shell, output) = (Process(), Pipe())
         shell.executableURL = URL(fileURLWithPath: "/bin/bash")
         shell.arguments = ["-euo", "pipefail", "-c", Self.releases]
-        shell.currentDirectoryURL = Self.root
+        shell.currentDirectoryURL = Repository.root
         shell.environment = ["PATH": "/usr/bin:/bin"]
         shell.standardOutput = output
         try shell.run()

@@ -108,7 +108,7 @@ struct PackageRuleSampleTests {
             ("Sources/Host/HostStateMachine/A.swift", "let root = \"/workspace/corbel\"", 1),
             ("Sources/Host/HostStateMachine/A.swift", "let root = \"/run/overlay/workspace/etc\"", 0),
             ("Sources/Host/HostStateMachine/A.swift", "let root = \"/tmp/corbel\"", 1),
-            ("Tests/Host/HostStateMachineTests/A.swift", "let root = \"/tmp/corbel\"", 0),
+            ("Tests/Modules/Host/HostStateMachineTests/A.swift", "let root = \"/tmp/corbel\"", 0),
         ])
     func reportsMachinePathsInCode(path: String, code: String, count: Int) {
         let repository = Repository(sources: [SourceFile(path: path, text: code)])

@@ -32,7 +32,7 @@ struct ArchitectureTests {
     func seesItself() throws {
         let repository = try Self.repository.get()
         #expect(repository.modules.contains("CorbelAPI"))
-        #expect(repository.source("Tests/ArchitectureTests/ArchitectureTests.swift") != nil)
+        #expect(repository.source("Tests/Architecture/ArchitectureTests/ArchitectureTests.swift") != nil)
         #expect(repository.text("docs/architecture.md") != nil)
     }
 }

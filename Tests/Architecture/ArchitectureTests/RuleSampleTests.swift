@@ -24,7 +24,7 @@ struct RuleSampleTests {
     private static let shell = "Sources/Kubernetes/APIServer/Sample.swift"
     private static let effects = "Sources/Core/EffectsLinux/Sample.swift"
     private static let command = "Sources/Programs/CLI/Sample.swift"
-    private static let test = "Tests/Host/HostStateMachineTests/Sample.swift"
+    private static let test = "Tests/Modules/Host/HostStateMachineTests/Sample.swift"
 
     private func expect(_ rule: some FileRule, _ sample: Sample) {
         let found = rule.violations(in: sample.file)

@@ -10,7 +10,7 @@ import Testing
 /// The intermediate states of the scripts about system pods. ``ScriptTests`` checks their outcomes.
 @Suite("Scenarios of system pods")
 struct SystemPodScenarioTests {
-    private static let directory = URL(filePath: packageDirectory + "/Tests/Simulation/Scripts")
+    private static let directory = URL(filePath: packageDirectory + "/Tests/Modules/Simulation/Scripts")
 
     private func run(_ scenario: String, for duration: Duration) throws -> SimulatedWorld {
         let text = try String(contentsOf: Self.directory.appending(path: "\(scenario).txt"), encoding: .utf8)

@@ -21,7 +21,7 @@ struct VocabularyRule: PackageRule {
 
     func violations(in repository: Repository) -> [Violation] {
         let files = repository.sources.map { ($0.path, $0.text) } + repository.texts.map { ($0.path, $0.text) }
-        return files.filter { !$0.0.hasPrefix("Tests/ArchitectureTests/") && !$0.0.lowercased().contains("license") }
+        return files.filter { !$0.0.hasPrefix("Tests/Architecture/") && !$0.0.lowercased().contains("license") }
             .flatMap { violations(path: $0, text: $1) }
     }
 

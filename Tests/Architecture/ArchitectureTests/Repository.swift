@@ -25,10 +25,11 @@ struct Repository: Sendable {
 }
 
 extension Repository {
-    /// Loads the package that contains this test.
-    static func load(file: String = #filePath) throws -> Repository {
-        let root = URL(fileURLWithPath: file).resolvingSymlinksInPath()
-            .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+    /// The directory of the package that contains this test.
+    static let root = URL(fileURLWithPath: #filePath).resolvingSymlinksInPath().deletingLastPathComponent()
+        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+
+    static func load() throws -> Repository {
         var sources: [SourceFile] = []
         var texts: [TextFile] = []
         for path in try paths(under: root) {

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Scripts")
 struct ScriptTests {
-    private static let directory = URL(filePath: packageDirectory + "/Tests/Simulation/Scripts")
+    private static let directory = URL(filePath: packageDirectory + "/Tests/Modules/Simulation/Scripts")
 
     /// The scripts of other worlds than `one` are in subdirectories with their names.
     private static let files =

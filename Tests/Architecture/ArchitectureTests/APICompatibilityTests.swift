@@ -5,7 +5,7 @@ import Testing
 @Suite("Compatibility of the API with its recorded schema")
 struct APICompatibilityTests {
     private static let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .appendingPathComponent("API/schema.tsv")
+        .appendingPathComponent("schema.tsv")
 
     @Test("The kinds have changed only in compatible ways, and the record is up to date")
     func kindsAreCompatible() throws {
