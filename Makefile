@@ -8,13 +8,12 @@ MAKEFLAGS += --no-print-directory --always-make
 
 export PATH := $(CURDIR)/.build/tools:$(PATH):/usr/sbin:/sbin
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
-WITH_TOOLS := env PYTHONPATH=$(CURDIR)/Tools PYTHONDONTWRITEBYTECODE=1
+PYTEST := Tools/python -m pytest
 # Keeps the caller's PATH, for micromamba, and the variables that name mirrors.
-AS_ROOT := $(if $(SUDO),sudo --preserve-env --set-home) $(WITH_TOOLS) PATH="$$PATH"
+AS_ROOT := $(if $(SUDO),sudo --preserve-env --set-home) env PATH="$$PATH"
 SWIFT_FILES := Sources Tests Package.swift
 
 # Where Tools/install puts other projects' programs. Each variable can name another copy.
-PYTHONS := $(CURDIR)/.build/pythons
 PROGRAMS := $(CURDIR)/.build/conformance
 export WEED ?= $(PROGRAMS)/seaweedfs/bin/weed
 export ARGOCD ?= $(PROGRAMS)/argocd/bin/argocd
@@ -54,7 +53,7 @@ debug-tests: install-test
 ##@ Start here
 
 demo: install-lab debug-programs ## a hub and three hosts with real Kubernetes; DIRECTORY=DIR keeps its files there
-	@$(AS_ROOT) python3 Tools/demo.py --directory '$(or $(DIRECTORY),corbel-demo)'
+	@$(AS_ROOT) Tools/python -m corbel_dev.demo --directory '$(or $(DIRECTORY),corbel-demo)'
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
 PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|FleetRollouts|Reports|Alerts|HTML|Digests|Architecture|Fuzz|NetworkInstall)Tests\.|^CLITests\.(Reference|CommandPath)Tests
@@ -73,7 +72,7 @@ test: debug-tests ## everything that needs no cluster, no virtual machine and no
 	$(call swift_test,--filter '$(SERVER_TESTS)')
 	$(call swift_test,--skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)')
 	$(MAKE) seeds
-	$(FUZZ_PYTHON) -W ignore::ResourceWarning -m unittest test_survival
+	$(OFFLINE) $(PYTEST) Tests/System/fuzz/test_survival.py
 	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
 
 # The linter uses the cores that the build leaves idle.
@@ -86,10 +85,10 @@ workflows: install-workflows ## checks the workflows of GitHub Actions with acti
 	$(ACTIONLINT)
 
 docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
-	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 $(PYTHONS)/Docs/bin/python -B -m mkdocs build
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 Tools/python -m mkdocs build
 
 qualify: install-roots ## every suite on one commit, with a report; takes ONLY=NAMES and SHARD=i/n
-	@$(WITH_TOOLS) python3 -m qualify --only '$(ONLY)' --shard '$(or $(SHARD),1/1)' $(OPTIONS)
+	@Tools/python -m corbel_dev.qualify --only '$(ONLY)' --shard '$(or $(SHARD),1/1)' $(OPTIONS)
 
 ##@ Longer suites; ONLY=WORD selects tests of those that use pytest
 
@@ -107,10 +106,12 @@ E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) d
     $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade,$(SCENARIO)),previous-programs))
 
 e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and SCENARIO=--list lists them
-	@$(if $(E2E_STEPS),$(AS_ROOT),$(WITH_TOOLS)) \
-	    CORBEL_DISTRIBUTION='$(DISTRIBUTION)' CORBEL_BINARY='$(BINARY)' CORBEL_KUBERNETES='$(KUBERNETES)' \
-	    $(if $(filter browser,$(NEEDS)),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO) \
-	    $(if $(IMAGES_ONLY),--images-only)
+ifeq ($(SCENARIO),--list)
+	@Tools/python -m System.e2e.catalogue
+else
+	@$(AS_ROOT) CORBEL_DISTRIBUTION='$(DISTRIBUTION)' CORBEL_BINARY='$(BINARY)' CORBEL_KUBERNETES='$(KUBERNETES)' \
+	    $(if $(IMAGES_ONLY),Tools/python -m System.e2e.catalogue --images $(SCENARIO),$(PYTEST) -q --capture=no Tests/System/e2e)
+endif
 
 # The release before this commit, for the scenario self-upgrade. PREVIOUS names its directory `bin` instead.
 previous-programs: $(if $(PREVIOUS),,install-build)
@@ -118,7 +119,7 @@ previous-programs: $(if $(PREVIOUS),,install-build)
 
 # What every scenario downloads. It needs none of Corbel's programs, and so can run beside their build.
 lab-cache: install-lab
-	@$(AS_ROOT) python3 -c 'from lab import containers, distribution, roots; \
+	@$(AS_ROOT) Tools/python -c 'from corbel_dev.lab import containers, distribution, roots; \
 	    roots.root("lab"); containers.archives(distribution.version())'
 
 # One version of each supported minor that conda-forge has.
@@ -128,9 +129,9 @@ e2e-minors: ## the scenario provision on each minor version of Kubernetes
 	for version in $(MINORS); do $(MAKE) e2e SCENARIO=provision KUBERNETES=$$version; done
 
 lab-test: install-scenarios debug-programs ## tests of the tools, and of the scripts that need root and containerd
-	$(AS_ROOT) python3 -m unittest discover --start-directory Tools/tests
+	$(AS_ROOT) $(PYTEST) Tests/System/tools -k '$(ONLY)'
 
-BROWSER_TESTS := $(PYTHONS)/Browser/bin/python -m pytest Tests/Browser --verbose -k '$(ONLY)'
+BROWSER_TESTS := $(PYTEST) Tests/System/browser --verbose -k '$(ONLY)'
 ISOLATED := unshare --net sh -ec 'ip link set lo up; ip address add 203.0.113.1 dev lo; exec "$$@"' sh
 
 browser-test-short: docs install-browser debug-corbel ## the console in a real browser, with a hub alone
@@ -142,36 +143,35 @@ browser-test: docs install-scenarios install-browser debug-programs ## the same,
 	$(AS_ROOT) $(BROWSER_TESTS) -m 'lab or demo' || [ $$? = 5 ]
 
 vm-test: install-machines debug-programs ## hosts as virtual machines: installs, upgrades, faults and power cuts
-	$(AS_ROOT) $(PYTHONS)/Machines/bin/python -m pytest Tests/Machines -k '$(ONLY)'
+	$(AS_ROOT) $(PYTEST) --verbose Tests/System/machines -k '$(ONLY)'
 
 conformance: install-conformance debug-corbel ## stock clients against the hub, and a comparison with kube-apiserver
 	KUBECTL_1_20=$(PROGRAMS)/kubernetes-client/usr/bin/kubectl PROMTOOL=$(PROGRAMS)/prometheus/usr/bin/promtool \
 	    GLEWLWYD=$(PROGRAMS)/glewlwyd \
-	    $(PYTHONS)/Conformance/bin/python -B -m pytest Tests/Conformance -k '$(ONLY)'
+	    $(PYTEST) Tests/System/conformance -k '$(ONLY)'
 
 PROVIDERS ?= Libvirt VSphere AWS GCP Webhook
 
 # The servers of the providers run in namespaces without a network, and end with them.
 provider-test: install-providers debug-tests ## the providers against libvirt and simulators; PROVIDERS=AWS selects
 	$(AS_ROOT) CORBEL_PROVIDERS='$(PROVIDERS)' unshare --net --pid --mount-proc --kill-child \
-	    sh -ec 'ip link set lo up; PATH=$(PYTHONS)/Providers/bin:$$PATH "$$@"; exit' sh \
+	    sh -ec 'ip link set lo up; "$$@"; exit' sh \
 	    .build/debug/corbelPackageTests.xctest --testing-library swift-testing --filter ProviderContractTests
 
 store-test-long: debug-tests ## kills a hub two hundred times in the middle of writes
 	CORBEL_KILLS=200 swift test --skip-build --filter '^ServeTests\.KillTests/writes'
 
-BUILD_IMAGE := $(AS_ROOT) python3 -c 'from lab import systems; print(systems.system("2.0.0", recipe="debian-12").image)'
+BUILD_IMAGE := $(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; print(systems.system("2.0.0", recipe="debian-12").image)'
 
 scan: install-scan $(if $(IMAGE),,install-scenarios debug-programs) ## scans an OS image with Lynis; IMAGE=FILE names one
 	@mkdir -p .build/scan
 	image=$(or $(IMAGE),$$($(BUILD_IMAGE))); \
-	$(AS_ROOT) LYNIS=$(PROGRAMS)/lynis/lynis.deb Tests/Hardening/scan "$$image" .build/scan
+	$(AS_ROOT) LYNIS=$(PROGRAMS)/lynis/lynis.deb Tests/System/hardening/scan "$$image" .build/scan
 
 ##@ Fuzzing
 
 # A mutated object may name any address, so the hub gets a network of its own.
-FUZZ_PYTHON := unshare --map-root-user --net --mount sh -ec 'ip link set lo up; exec "$$@"' sh \
-    env PYTHONPATH=Tests/Fuzz:Tests/Browser python3 -B
+OFFLINE := unshare --map-root-user --net --mount sh -ec 'ip link set lo up; exec "$$@"' sh
 
 fuzz: fuzz-parsers fuzz-hub ## the parsers, a running hub, and the ports of a running agent
 	$(MAKE) e2e SCENARIO=fuzz-agent
@@ -181,23 +181,21 @@ fuzz-parsers: install-test ## each parser under libFuzzer, FOR=300 seconds; ONLY
 	Tests/Fuzz/run-parsers .build/fuzz $(or $(FOR),300) $(ONLY)
 
 fuzz-hub: install-test debug-corbel ## REQUESTS=100000 mutated requests to a hub; SEED=N repeats a run
-	$(FUZZ_PYTHON) Tests/Fuzz/hub_api.py --requests $(or $(REQUESTS),100000) $(if $(SEED),--seed $(SEED))
+	$(OFFLINE) $(PYTEST) --capture=no Tests/System/fuzz/test_hub_api.py
 
 ##@ Other projects' files
-
-CORPUS_PYTHON := PYTHONPATH=Tests/Support:Tests/Conformance $(PYTHONS)/Corpus/bin/python -B
 
 directory-%:
 	@[ -d '$($*)' ] || { echo 'error: name a directory with $*=DIR; see docs/development/conformance.md' >&2; exit 1; }
 
 corpus: directory-PACKS install-corpus debug-corbel ## compares the Palette packs in PACKS=DIR with helm install
-	$(CORPUS_PYTHON) Tests/Corpus/corpus.py '$(PACKS)' "$$(. Tools/install; echo $$TEST_KUBERNETES)" --only '$(ONLY)'
+	$(PYTEST) --capture=no Tests/System/corpus/test_packs.py
 
 stack: directory-PACKS install-corpus debug-corbel ## the same for examples/, with their charts in PACKS=DIR
-	$(CORPUS_PYTHON) Tests/Corpus/stack.py '$(PACKS)'
+	$(PYTEST) --capture=no Tests/System/corpus/test_stack.py
 
 cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-corpus debug-corbel ## loads those of CANVOS=DIR and KAIROS_DOCS=DIR
-	$(CORPUS_PYTHON) Tests/Corpus/cloud_configs.py '$(CANVOS)' '$(KAIROS_DOCS)'
+	$(PYTEST) --capture=no Tests/System/corpus/test_cloud_configs.py
 
 ##@ The simulator
 
@@ -238,10 +236,10 @@ golden: debug-tests ## regenerates the configuration that each distribution give
 	UPDATE_GOLDEN=1 swift test --skip-build --filter '^DistributionsTests\.ContractTests'
 
 kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, after a change of the tests' Kubernetes
-	python3 -B Tools/kubernetes_schemas.py
+	Tools/python -m corbel_dev.kubernetes_schemas
 
 root: install-roots ## prints a root tree of RECIPE=debian-12 for `corbel image build --from`, without a container engine
-	@$(AS_ROOT) python3 -m lab.roots '$(or $(RECIPE),debian-12)'
+	@$(AS_ROOT) Tools/python -m corbel_dev.lab.roots '$(or $(RECIPE),debian-12)'
 
 clean: ## removes what was built
 	swift package clean
@@ -304,28 +302,28 @@ hub-packages: install-release
 release-test: ## makes a release with a key for tests, then checks it and runs the hub from its package and its image
 	mkdir -p .build; openssl genpkey -algorithm ed25519 -out .build/test-release.key
 	$(MAKE) release SIGNING_KEY=.build/test-release.key
-	$(AS_ROOT) Tests/Release/check dist
+	$(AS_ROOT) Tests/System/release/check dist
 
 ##@ Benchmarks
 
 bench: install-benchmarks build ## the hub beside an etcd on the same disk
-	python3 Tests/Bench/bench.py bin/corbel
+	Tools/python -m System.bench.bench bin/corbel
 
 bench-registry: install-benchmarks build ## pushes and pulls 1 GB at the hub and at docker-registry
-	python3 Tests/Bench/registry.py bin/corbel $(PROGRAMS)/docker-registry/usr/bin/docker-registry
+	Tools/python -m System.bench.registry bin/corbel $(PROGRAMS)/docker-registry/usr/bin/docker-registry
 
 # Sizes do not depend on optimisation, so the debug build will do.
 bench-delta: install-benchmarks debug-programs ## the downloads of a Debian security update and of Kubernetes, beside other tools
-	$(AS_ROOT) python3 Tests/Bench/delta.py $(or $(CORBEL),.build/debug/corbel) $(or $(CORBEL_AGENT),.build/debug/corbel-agent)
+	$(AS_ROOT) Tools/python -m System.bench.delta $(or $(CORBEL),.build/debug/corbel) $(or $(CORBEL_AGENT),.build/debug/corbel-agent)
 
 bench-rehearsal: build ## plans and rehearsals in a fleet of a thousand clusters
-	python3 Tests/Bench/rehearsal.py bin/corbel
+	Tools/python -m System.bench.rehearsal bin/corbel
 
 # CORBEL names another program than the release build. BENCH has the script's options, such as `--clusters 500`.
 bench-console: $(if $(CORBEL),,build) ## every page of the console with 15,000 hosts in 5,000 clusters
-	python3 Tests/Bench/console.py $(or $(CORBEL),bin/corbel) $(BENCH)
+	Tools/python -m System.bench.console $(or $(CORBEL),bin/corbel) $(BENCH)
 
 # The sites of several hubs need a bucket.
 bench-fleet: install-benchmarks $(if $(filter --hubs%,$(BENCH)),install-s3) $(if $(CORBEL),,build) ## what 15,000 connected hosts cost the hub
-	cd Tests/Bench/fleet; go build -buildvcs=false -o $(CURDIR)/.build/tools/fleet-generator
-	python3 Tests/Bench/fleet.py $(or $(CORBEL),bin/corbel) $(CURDIR)/.build/tools/fleet-generator $(BENCH)
+	cd Tests/System/bench/fleet; go build -buildvcs=false -o $(CURDIR)/.build/tools/fleet-generator
+	Tools/python -m System.bench.fleet $(or $(CORBEL),bin/corbel) $(CURDIR)/.build/tools/fleet-generator $(BENCH)

@@ -4,7 +4,7 @@ site_dir: .build/site
 # Pages then also work as plain files.
 use_directory_urls: false
 strict: true
-hooks: [Tools/mkdocs_hooks.py]
+hooks: [Tools/corbel_dev/mkdocs_hooks.py]
 not_in_nav: decisions/*
 validation:
   omitted_files: warn

@@ -32,7 +32,7 @@ jobs:
       - env:
           KEY: ${{ secrets.SIGNING_KEY }}
         run: install -D --mode=600 /dev/stdin ~/.config/corbel/signing.key <<< "$KEY"
-      - run: make release STARTER=1 && Tests/Release/check dist
+      - run: make release STARTER=1 && Tests/System/release/check dist
       - uses: actions/upload-artifact@v4
         with:
           name: release

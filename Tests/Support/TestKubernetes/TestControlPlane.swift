@@ -49,7 +49,7 @@ public final class TestControlPlane: Sendable {
         let output = Pipe()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
         process.arguments = [
-            "python3", "-B", "\(packageDirectory)/Tests/Support/control_plane.py", "csrsigning",
+            "python3", "-B", "\(packageDirectory)/Tools/corbel_dev/control_plane.py", "csrsigning",
             "clusterrole-aggregation",
         ]
         process.environment = Command.plainEnvironment

@@ -16,12 +16,13 @@ struct ProviderContractTests {
     @Test("It explains what is wrong, and each step can be repeated", arguments: names)
     func contract(name: String) async throws {
         try await ScratchDirectory.with { directory in
-            let environment = ["PATH": Self.environment["PATH"] ?? "", "PYTHONPATH": "\(packageDirectory)/Tools"]
-            let arguments = ["-B", "\(packageDirectory)/Tests/Providers/serve.py", name, directory]
+            let environment = ["PATH": Self.environment["PATH"] ?? ""]
+            let python = "\(packageDirectory)/Tools/python"
+            let arguments = ["-m", "System.providers.serve", name, directory]
             _ = try await SubprocessRunner().run(Command("mkfifo", ["\(directory)/ready"]))
             try await runTogether([
                 {
-                    let command = Command("python3", arguments, environment: environment, timeout: .seconds(900))
+                    let command = Command(python, arguments, environment: environment, timeout: .seconds(900))
                     let result = try await SubprocessRunner().run(command)
                     Issue.record("the server has ended: \(String(decoding: result.errorOutput, as: UTF8.self))")
                 },

@@ -1,7 +1,7 @@
 import CorbelAPI
 import HostStateMachine
 
-/// The rules of the program `agent-image`, which `Tools/tests/test_agent_image.py` tests on the program itself.
+/// The rules of the program `agent-image`, which `Tests/System/tools/test_agent_image.py` tests on the program itself.
 struct AgentLauncher {
     enum Behaviour: CaseIterable {
         case good

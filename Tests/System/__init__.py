@@ -1,0 +1,1 @@
+"""Tests of whole programs. Tests/README.md lists the suites."""

@@ -1,0 +1,1 @@
+"""Benchmarks: docs/development/benchmarks.md."""

@@ -1,0 +1,155 @@
+"""Grows the fleet of `fleet.py`, and keeps a copy of each size."""
+import argparse
+import concurrent.futures
+import pathlib
+import shutil
+import subprocess
+
+from . import console, rehearsal
+from .console import API
+from .fleet_processes import Administrator, Generators, Servers, follow, note
+from .rehearsal import documents, manifest
+
+PROJECTS = [f"chain-{number}" for number in range(1, 11)]
+CHART = {
+    "Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}",
+    "values.yaml": "services: [scanner, printer, payments, stock]",
+    "templates/services.yaml": "{{ range .Values.services }}\n---\n" + documents([
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ . }}"}, "data": {"settings": "a" * 2000}},
+        manifest("Service", "{{ . }}", {"selector": {"app": "{{ . }}"}, "ports": [{"port": 80}]}, "v1"),
+    ]) + "\n{{ end }}",
+}
+
+
+def profile(max_pods: int) -> list[dict]:
+    """Returns the packs and the profile of `rehearsal.py`, with one more layer for CHART."""
+    *packs, shop = rehearsal.profile(max_pods)
+    shop["spec"]["layers"].append({"name": "till", "type": "addon", "pack": {"name": "till", "version": "1.0.0"}})
+    return [*packs, shop]
+
+
+class Site(console.Site):
+    """A healthy site. Each step can be repeated."""
+
+    def __init__(self, api: Administrator | None, number: int):
+        super().__init__(api, number, PROJECTS[number % len(PROJECTS)])
+        self.has_update = self.is_degraded = False
+
+    def create(self) -> None:
+        cluster = self.paused_cluster()
+        cluster["spec"]["variables"]["network"] = f"10.{self.number // 256}.{self.number % 256}.0/24"
+        self.hub.create(f"{self.objects}/edgeclusters", cluster)
+        self.pivot()
+
+    def identities(self, is_claimed: bool) -> list[dict]:
+        """Describes the hosts to the generator. They connect from one address, as if through the site's router."""
+        network = f"{self.number // 256}.{self.number % 256}"
+        return [{"project": self.project, "name": name, "address": f"10.{network}.{10 + index}",
+                 "source": f"127.{network}.2", "cluster": self.name if is_claimed else "", "isLeader": index == 0}
+                for index, name in enumerate(self.hosts)]
+
+
+def copy(source: pathlib.Path, target: pathlib.Path) -> None:
+    """Replaces `target`, which is never left incomplete."""
+    staging = target.with_name("copying")
+    for each in (staging, target):
+        shutil.rmtree(each, ignore_errors=True)
+    subprocess.run(["cp", "--archive", source, staging], check=True)
+    # Otherwise, the copy would be written to the disk during a measurement.
+    subprocess.run(["sync", "--file-system", staging], check=True)
+    staging.rename(target)
+
+
+def create_project(api: Administrator, name: str) -> None:
+    api.create("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+
+
+def for_each(what: str, step, sites: list[Site]) -> None:
+    pool = concurrent.futures.ThreadPoolExecutor(32)
+    pending = [pool.submit(step, site) for site in sites][::-1]
+
+    def count() -> int:
+        while pending and pending[-1].done():
+            pending.pop().result()
+        return len(sites) - len(pending)
+
+    try:
+        follow(what, len(sites), count)
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+
+
+class Population:
+    """A directory with SIZE/servers and SIZE/keys for each size, and SIZE.partial for one that is still growing."""
+
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, hub_options: list[str]):
+        self.options, self.directory = options, directory
+        # Starting a large fleet takes longer than the default, and hubs would be busy marking the rest unreachable.
+        self.hub_options = [*hub_options, "--heartbeat-timeout", "24h"]
+
+    def hosts(self, size: int) -> list[dict]:
+        sites = (Site(None, number) for number in range(size // 3 + 1))
+        hosts = [host for site in sites for host in site.identities(self.options.sites)][:size]
+        if self.options.sites:
+            return hosts
+        # The approval of a key reads all hosts of its project.
+        return [host | {"project": f"stock-{index // 100}"} for index, host in enumerate(hosts)]
+
+    def servers(self, size: int) -> Servers:
+        """Returns servers on a copy of a fleet, since measuring changes it."""
+        if not (self.directory / str(size)).exists():
+            self.grow(size)
+        copy(self.directory / str(size) / "servers", self.directory / "measured")
+        return Servers(self.options.corbel, self.directory / "measured", self.options.hubs, self.hub_options)
+
+    def generators(self, size: int) -> Generators:
+        return Generators(self.options.generator, self.directory / str(size) / "keys")
+
+    def grow(self, size: int) -> None:
+        saved = [int(path.name) for path in self.directory.iterdir() if path.name.isdigit()]
+        partial = self.directory / f"{size}.partial"
+        if size and not partial.exists():
+            copy(self.directory / str(max(each for each in saved if each < size)), partial)
+        (partial / "keys").mkdir(parents=True, exist_ok=True)
+        note(f"growing the fleet to {size:,} hosts")
+        with Servers(self.options.corbel, partial / "servers", self.options.hubs, self.hub_options) as servers:
+            leader = servers.start_leader()
+            if size:
+                self.add_hosts(servers, partial / "keys", self.hosts(size))
+            else:
+                self.add_projects(leader.api)
+        partial.rename(self.directory / str(size))
+
+    def add_projects(self, api: Administrator) -> None:
+        chart = self.directory / "till"
+        for path, text in CHART.items():
+            (chart / path).parent.mkdir(parents=True, exist_ok=True)
+            (chart / path).write_text(text)
+        for project in PROJECTS:
+            create_project(api, project)
+            if self.options.sites:
+                subprocess.run([api.corbel, "pack", "push", chart, "--namespace", project,
+                                "--kubeconfig", api.directory / "admin.kubeconfig"], check=True, capture_output=True)
+            for item in profile(max_pods=110) if self.options.sites else []:
+                api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
+
+    def add_hosts(self, servers: Servers, keys: pathlib.Path, hosts: list[dict]) -> None:
+        for project in {host["project"] for host in hosts}:
+            create_project(servers.hubs[0].api, project)
+        with Generators(self.options.generator, keys) as generators:
+            generators.start("register", servers.hubs, hosts)
+            follow("registered hosts", len(hosts), lambda: generators.counts()["registered"])
+            if self.options.sites:
+                self.add_sites(servers.hubs[0].api, len(hosts) // 3)
+                # The other hubs start only now, since each follows every write.
+                servers.start_hubs(servers.count)
+                # The saved clusters include what their hosts report in their first session.
+                generators.play(servers, hosts)
+
+    def add_sites(self, api: Administrator, count: int) -> None:
+        statuses = {cluster["metadata"]["name"]: cluster.get("status", {}) for project in PROJECTS
+                    for cluster in api.call("GET", f"{API}/namespaces/{project}/edgeclusters")["items"]}
+        sites = [Site(api, number) for number in range(count)]
+        for what, step, result in (("created clusters", Site.create, "latestRevision"),
+                                   ("running clusters", Site.start, "currentRevision")):
+            for_each(what, step, [site for site in sites if result not in statuses.get(site.name, {})])

@@ -1,0 +1,1 @@
+"""Stock clients against the hub: docs/development/conformance.md."""

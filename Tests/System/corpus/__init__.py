@@ -1,0 +1,1 @@
+"""Other projects' files: docs/development/conformance.md."""

@@ -1,0 +1,1 @@
+"""Scenarios on real Kubernetes: docs/development/lab.md."""

@@ -1,0 +1,73 @@
+"""A worker leaves once a PodDisruptionBudget allows it, and joins again. Then the site scales its pool by itself."""
+
+from corbel_dev.lab.api import field, name
+from corbel_dev.lab.host import Host
+from corbel_dev.lab.lab import CLUSTER, edge_cluster
+
+from .. import checks, processes, workload
+from ..scenario import Scenario
+
+IS_SMALL = True
+
+
+def run(test: Scenario):
+    control, worker = test.start_hosts(2)
+    test.create_cluster(checks.pools(control, [worker]))
+    before = processes.Snapshot([control])
+
+    remove(test, control, worker)
+    checks.expect_free(test, [worker])
+    checks.expect_reset(test, worker)
+    test.check("the site has no HostMachine for it", list(test.host_machines()) == [control.name])
+
+    test.say(f"{worker.name} is added to the pool again")
+    test.lab.hub.apply(edge_cluster(checks.pools(control, [worker])))
+    test.expect_green()
+    checks.expect_web(test, [worker])
+
+    scale_without_hub(test, control, worker)
+    test.check(f"{worker.name} has rebooted after each reset", checks.slots(worker) == "AAA", checks.slots(worker))
+    checks.check_untouched(test, control.name, before)
+
+
+def remove(test: Scenario, control: Host, worker: Host):
+    workload.start(test, worker, others=[control])
+    test.lab.hub.apply(edge_cluster(checks.pools(control, [])))
+    budget = f"PodDisruptionBudget default/{workload.NAME}"
+    expect_wait(test, "the drain waits, and names the budget", "EvictionRefused", budget)
+    test.check("the node is cordoned", test.lab.site.get(f"/api/v1/nodes/{worker.name}")["spec"].get("unschedulable"))
+    workload.expect_on(test, worker)
+
+    test.say("the budget allows one eviction at a time")
+    counts = []
+    with checks.sampling(lambda: counts.append(len(workload.ready_pods(test))), interval=0.2):
+        test.lab.site.kubectl("patch", "pdb", workload.NAME, "--type", "merge", "-p", '{"spec": {"minAvailable": 1}}')
+        test.expect_green([control.name])
+    test.check("one of its pods was ready at all times", min(counts) >= 1, f"{len(counts)} samples")
+    workload.expect_on(test, control)
+
+
+def scale_without_hub(test: Scenario, control: Host, worker: Host):
+    lab = test.lab
+    test.say("the hub is killed, and the pool is scaled to 0 at the site")
+    lab.hub.kill()
+    lab.site.kubectl("scale", f"machinedeployments/{CLUSTER}-workers", "--replicas", 0)
+    test.expect(f"{worker.name} leaves", lambda: ([name(node) for node in lab.nodes()] == [control.name], ""))
+    lab.hub.start()
+    test.expect("the hub is back, and learns the size of the pool", lambda: (
+        field(lab.cluster(), "status", "scaledPools") == {"workers": 0}, ""))
+    test.expect_green([control.name])
+    claim = field(checks.edge_host(test, worker), "spec", "consumerRef", "name")
+    test.check(f"the cluster still claims {worker.name}", claim == CLUSTER, claim)
+
+    lab.site.kubectl("scale", f"machinedeployments/{CLUSTER}-workers", "--replicas", 2)
+    expect_wait(test, "scaling beyond the pool's hosts is refused", "ScaleRefused", "the pool names no more than 1")
+
+
+def expect_wait(test: Scenario, what: str, reason: str, text: str):
+    def is_reported():
+        messages = checks.waits(test.lab.cluster(), reason)
+        matching = [message for message in messages if text in message]
+        return bool(matching), matching[0] if matching else messages
+
+    test.expect(what, is_reported)

@@ -1,0 +1,1 @@
+"""Hostile input for a running hub: docs/development/fuzzing.md."""

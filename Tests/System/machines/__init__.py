@@ -1,0 +1,1 @@
+"""Hosts as virtual machines: docs/development/virtual-machines.md."""

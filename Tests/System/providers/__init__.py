@@ -1,0 +1,1 @@
+"""The servers for `make provider-test`: docs/reference/providers.md."""

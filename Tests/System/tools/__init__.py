@@ -1,0 +1,1 @@
+"""Tests of the development tools, and of the hosts' scripts."""

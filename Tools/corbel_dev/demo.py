@@ -1,0 +1,207 @@
+"""Starts a hub and three hosts on this machine, which become a Kubernetes cluster with a web application.
+
+`make demo` installs and builds what this needs, and then runs it; see docs/tutorial.md."""
+
+import argparse
+import json
+import os
+import secrets
+import shlex
+import sys
+import time
+from pathlib import Path
+
+from .lab import network, programs, requirements, systems
+from .lab.api import field, is_ready
+from .lab.checklist import Checklist, LiveLines
+from .lab.hub import CORBEL, documents
+from .lab.isolation import INTERRUPTED, isolated
+from .lab.lab import CLUSTER, FIRST_VERSION, Lab, claim_directory, control_plane, edge_cluster, first_wait, health
+from .lab.network import PortForward
+from .lab.shell import LabError, run
+from .lab.traffic import PROMETHEUS_PORT, WEB_PORT, Traffic, fetch
+
+HOSTS = 3
+NEXT_VERSION = "1.1.0"
+LOCAL_UI_PORT, TECHNICIAN = 5080, "ada"
+# How long a step may take. Two cores need less than a tenth of it.
+STEP_SECONDS = 1200
+
+
+class Demo:
+    def __init__(self, directory: Path):
+        self.directory = directory
+        self.hub_port = PortForward(7443)
+        self.api_port = PortForward(16443)
+        self.web_port = PortForward(8080)
+        self.prometheus_port = PortForward(9090)
+        self.local_ui_port = PortForward(LOCAL_UI_PORT)
+        self.password = secrets.token_urlsafe(9)
+        self.checklist = Checklist([
+            f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
+            f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
+            "Start the hub",
+            f"Boot and register {HOSTS} hosts",
+            "Create the cluster on the first host",
+            "Join the other hosts",
+            "Start nginx and Prometheus",
+        ])
+
+    def build(self):
+        with self.checklist.step():
+            programs.kubernetes(programs.KUBERNETES)
+            programs.etcd()
+            programs.coredns()
+            programs.helm()
+        with self.checklist.step():
+            self.checklist.show("this takes a few minutes the first time")
+            systems.kubernetes()
+            systems.system(FIRST_VERSION)
+            systems.system(NEXT_VERSION)
+
+    def run(self, groups: list[Path]) -> int:
+        """Runs in the lab's namespaces until it is interrupted."""
+        with Lab(self.directory, groups, self.hub_port.port) as lab:
+            try:
+                self._provision(lab)
+            except LabError as error:
+                lab.save_logs()
+                raise LabError(f"{error}\nThe logs of the hub and the hosts are in {self.directory}") from None
+            with Traffic(lab.site) as traffic:
+                self._forward_ports(lab, traffic)
+                self._write_files(lab)
+                print(self._next_steps(lab), flush=True)
+                try:
+                    show_status(lab, traffic)
+                finally:
+                    print("\nStopping the hosts and deleting their disks", file=sys.stderr, flush=True)
+
+    def _provision(self, lab: Lab):
+        def wait(observe):
+            holds, seen = lab.wait_until(observe, STEP_SECONDS, self.checklist.show)
+            if not holds:
+                raise LabError(f"the step did not finish within {STEP_SECONDS // 60} minutes: {seen}")
+
+        with self.checklist.step():
+            lab.start_hub()
+        with self.checklist.step():
+            hosts = [lab.add_host() for _ in range(HOSTS)]
+            wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
+        with self.checklist.step():
+            lab.hub.apply(self._user_data(), edge_cluster([control_plane(hosts)], userDataFrom={"name": "technician"}))
+            wait(lambda: (field(cluster := lab.cluster(), "status", "owner") == "Site", first_wait(cluster)))
+            lab.connect()
+        with self.checklist.step():
+            wait(lambda: (sum(map(is_ready, lab.nodes())) == HOSTS, first_wait(lab.cluster())))
+        with self.checklist.step():
+            wait(lambda: (health(cluster := lab.cluster()) == "Green", health(cluster)))
+            wait(lambda: (all(fetch(host.address) for host in hosts), ""))
+
+    def _user_data(self) -> dict:
+        """Returns a Secret with a user who can sign in to the local UI of each host."""
+        hashed = run("openssl", "passwd", "-6", "-stdin", input=self.password).strip()
+        user = {"name": TECHNICIAN, "passwd": hashed, "lock_passwd": False, "groups": ["corbel-admin"]}
+        return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "technician"},
+                "stringData": {"userData": "#cloud-config\n" + json.dumps({"users": [user]})}}
+
+    def _forward_ports(self, lab: Lab, traffic: Traffic):
+        self.local_ui_port.start(lambda: [(lab.hosts["host-1"].address, LOCAL_UI_PORT)])
+        self.hub_port.start(lambda: [("127.0.0.1", self.hub_port.port)])
+        self.api_port.start(lambda: [(network.VIRTUAL_IP, network.API_PORT)])
+        self.web_port.start(lambda: [(address, WEB_PORT) for address in traffic.nodes.values()])
+        self.prometheus_port.start(lambda: [(address, PROMETHEUS_PORT) for address in traffic.nodes.values()])
+
+    def _forwarded(self, text: str) -> str:
+        """Replaces addresses in the lab, which mean something else outside of it, with the ports that lead there."""
+        text = text.replace(f"{network.HUB_ADDRESS}:{self.hub_port.port}", f"127.0.0.1:{self.hub_port.port}")
+        return text.replace(f"{network.VIRTUAL_IP}:{network.API_PORT}", f"127.0.0.1:{self.api_port.port}")
+
+    def _write_files(self, lab: Lab):
+        """Writes what the user needs in another terminal. The files belong to the user who has called sudo."""
+        hub, site = self.directory / "hub.kubeconfig", self.directory / f"{CLUSTER}.kubeconfig"
+        path = f"{CORBEL.parent}:{programs.kubernetes(programs.KUBERNETES)}"
+        files = {
+            hub: self._forwarded(lab.hub.kubeconfig.read_text()),
+            site: self._forwarded(lab.site.kubeconfig.read_text()),
+            self.directory / "os-upgrade.yaml": documents(lab.system_change(systems.system(NEXT_VERSION))),
+            self.directory / "env": (
+                f"export PATH={shlex.quote(path)}:$PATH\n"
+                f"export CORBEL_KUBECONFIG={shlex.quote(str(hub))}\n"
+                f"export KUBECONFIG={shlex.quote(str(site))}\n"),
+        }
+        for file, text in files.items():
+            file.touch(mode=0o600)
+            file.write_text(text)
+            os.chown(file, int(os.environ.get("SUDO_UID", 0)), int(os.environ.get("SUDO_GID", 0)))
+
+    def _next_steps(self, lab: Lab) -> str:
+        setup = json.loads(lab.hub.corbel("hub", "setup-code", "--data-dir", lab.hub.data, "--output", "json"))
+        directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
+        return f"""
+The cluster {CLUSTER} is green.
+
+  Web application  http://127.0.0.1:{self.web_port.port}
+  Prometheus       http://127.0.0.1:{self.prometheus_port.port}
+  Console          {self._forwarded(setup["address"])} with the one-time code {setup["code"]}
+  Local UI         https://127.0.0.1:{self.local_ui_port.port} of host-1, as {TECHNICIAN} with the password {self.password}
+
+The hub and the hosts make their own certificates, so your browser will warn you.
+
+Three things to try in another terminal, after `source {directory}/env`:
+
+  1. Look around.
+       kubectl get nodes,pods -A -o wide
+       kubectl exec -n web deploy/web -- nslookup web.web.svc.cluster.local
+
+  2. See what a new OS image would do to each host.
+       corbel plan -f {directory}/os-upgrade.yaml --rehearse
+
+  3. Install it, and watch the request counter below while the hosts reboot. It takes about eight minutes.
+       corbel apply -f {directory}/os-upgrade.yaml --no-wait
+       corbel approve {CLUSTER}
+
+Ctrl-C stops everything.
+"""
+
+
+def show_status(lab: Lab, traffic: Traffic):
+    """Keeps showing the hosts and the request counter. Without a terminal, it prints them when more than the number
+    of successful requests has changed."""
+    screen, last = LiveLines(), None
+    while True:
+        hosts = [
+            f"  {host.name}  slot {host.boots[-1].slot}  {'serving' if host.name in traffic.nodes else 'out of service'}"
+            for host in lab.hosts.values()
+        ]
+        counter = f"  Requests to the web application: {traffic.succeeded} succeeded, {len(traffic.failures)} failed"
+        if screen.is_terminal:
+            screen.show([*hosts, counter])
+        elif last != (last := (hosts, len(traffic.failures))):
+            print(*hosts, counter, sep="\n", file=sys.stderr, flush=True)
+        time.sleep(0.5)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument(
+        "--directory", type=Path, default=Path("corbel-demo"),
+        help="where to keep disks, logs and kubeconfigs; it is emptied at each start (default: %(default)s)")
+    directory = parser.parse_args().directory.absolute()
+    requirements.check(directory)
+    with claim_directory(directory):
+        demo = Demo(directory)
+        demo.build()
+        code = isolated(demo.run)
+    if code != INTERRUPTED:
+        return code
+    print(f"Stopped. The logs are in {directory}", file=sys.stderr)
+    return 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except LabError as error:
+        sys.exit(f"error: {error}")
+    except KeyboardInterrupt:
+        sys.exit(INTERRUPTED)
