@@ -37,9 +37,14 @@ class ControlPlane:
         self._wait_until_ready()
         if controllers:
             self._start(
-                "kube-controller-manager", "--kubeconfig=admin.kubeconfig", "--secure-port=0", "--leader-elect=false",
-                "--cluster-signing-cert-file=ca.crt", "--cluster-signing-key-file=ca.key",
-                f"--controllers={','.join(controllers)}")
+                "kube-controller-manager",
+                "--kubeconfig=admin.kubeconfig",
+                "--secure-port=0",
+                "--leader-elect=false",
+                "--cluster-signing-cert-file=ca.crt",
+                "--cluster-signing-key-file=ca.key",
+                f"--controllers={','.join(controllers)}",
+            )
 
     def _write_certificates(self):
         self._write_certificate("ca", "/CN=kubernetes", "-addext", "keyUsage=critical,keyCertSign")
@@ -49,9 +54,27 @@ class ControlPlane:
 
     def _write_certificate(self, name: str, subject: str, *options: str):
         subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc",
-             "-subj", subject, "-keyout", f"{name}.key", "-out", f"{name}.crt", *options],
-            cwd=self.directory, check=True, capture_output=True)
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "ec",
+                "-pkeyopt",
+                "ec_paramgen_curve:P-256",
+                "-noenc",
+                "-subj",
+                subject,
+                "-keyout",
+                f"{name}.key",
+                "-out",
+                f"{name}.crt",
+                *options,
+            ],
+            cwd=self.directory,
+            check=True,
+            capture_output=True,
+        )
 
     def _write_kubeconfig(self):
         def data(name: str) -> str:
@@ -59,30 +82,54 @@ class ControlPlane:
 
         cluster = {"server": f"https://127.0.0.1:{self._port}", "certificate-authority-data": data("ca.crt")}
         user = {"client-certificate-data": data("admin.crt"), "client-key-data": data("admin.key")}
-        self.kubeconfig.write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "current-context": "test",
-            "clusters": [{"name": "test", "cluster": cluster}], "users": [{"name": "admin", "user": user}],
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}],
-        }))
+        self.kubeconfig.write_text(
+            json.dumps(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Config",
+                    "current-context": "test",
+                    "clusters": [{"name": "test", "cluster": cluster}],
+                    "users": [{"name": "admin", "user": user}],
+                    "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}],
+                }
+            )
+        )
 
     def _start_etcd(self) -> str:
         """Returns the URL for clients."""
         url, peer = (f"http://127.0.0.1:{self.reserve_port()}" for _ in range(2))
         self._start(
-            "etcd", "--data-dir=etcd", "--unsafe-no-fsync", "--heartbeat-interval=20", "--election-timeout=200",
-            f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}",
-            f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")
+            "etcd",
+            "--data-dir=etcd",
+            "--unsafe-no-fsync",
+            "--heartbeat-interval=20",
+            "--election-timeout=200",
+            f"--listen-client-urls={url}",
+            f"--advertise-client-urls={url}",
+            f"--listen-peer-urls={peer}",
+            f"--initial-advertise-peer-urls={peer}",
+            f"--initial-cluster=default={peer}",
+        )
         return url
 
     def _start_api_server(self, etcd: str):
         self.api_server_flags = [
-            f"--etcd-servers={etcd}", "--bind-address=127.0.0.1", f"--secure-port={self._port}",
+            f"--etcd-servers={etcd}",
+            "--bind-address=127.0.0.1",
+            f"--secure-port={self._port}",
             # The endpoints of the Service `kubernetes` cannot have a loopback address.
-            "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
-            "--tls-cert-file=server.crt", "--tls-private-key-file=server.key", "--client-ca-file=ca.crt",
-            "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/24", "--allow-privileged",
-            "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=server.crt",
-            "--service-account-signing-key-file=server.key"]
+            "--advertise-address=127.0.0.1",
+            "--endpoint-reconciler-type=none",
+            "--tls-cert-file=server.crt",
+            "--tls-private-key-file=server.key",
+            "--client-ca-file=ca.crt",
+            "--authorization-mode=Node,RBAC",
+            "--service-cluster-ip-range=10.96.0.0/24",
+            "--allow-privileged",
+            "--service-account-issuer=https://kubernetes.default.svc",
+            "--service-account-key-file=server.crt",
+            "--service-account-signing-key-file=server.key",
+        ]
         self._start("kube-apiserver", *self.api_server_flags)
 
     def reserve_port(self) -> int:
@@ -99,7 +146,11 @@ class ControlPlane:
             # With setpriv, the kernel ends the program even if this process is killed.
             process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", PROGRAMS / name, *arguments],
-                cwd=self.directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                cwd=self.directory,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
         self._stack.enter_context(process)
         self._stack.callback(process.kill)
         self._processes[name] = process

@@ -37,15 +37,17 @@ class Demo:
         self.prometheus_port = PortForward(9090)
         self.local_ui_port = PortForward(LOCAL_UI_PORT)
         self.password = secrets.token_urlsafe(9)
-        self.checklist = Checklist([
-            f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
-            f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
-            "Start the hub",
-            f"Boot and register {HOSTS} hosts",
-            "Create the cluster on the first host",
-            "Join the other hosts",
-            "Start nginx and Prometheus",
-        ])
+        self.checklist = Checklist(
+            [
+                f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
+                f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
+                "Start the hub",
+                f"Boot and register {HOSTS} hosts",
+                "Create the cluster on the first host",
+                "Join the other hosts",
+                "Start nginx and Prometheus",
+            ]
+        )
 
     def build(self):
         with self.checklist.step():
@@ -101,8 +103,12 @@ class Demo:
         """Returns a Secret with a user who can sign in to the local UI of each host."""
         hashed = run("openssl", "passwd", "-6", "-stdin", input=self.password).strip()
         user = {"name": TECHNICIAN, "passwd": hashed, "lock_passwd": False, "groups": ["corbel-admin"]}
-        return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "technician"},
-                "stringData": {"userData": "#cloud-config\n" + json.dumps({"users": [user]})}}
+        return {
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"name": "technician"},
+            "stringData": {"userData": "#cloud-config\n" + json.dumps({"users": [user]})},
+        }
 
     def _forward_ports(self, lab: Lab, traffic: Traffic):
         self.local_ui_port.start(lambda: [(lab.hosts["host-1"].address, LOCAL_UI_PORT)])
@@ -127,7 +133,8 @@ class Demo:
             self.directory / "env": (
                 f"export PATH={shlex.quote(path)}:$PATH\n"
                 f"export CORBEL_KUBECONFIG={shlex.quote(str(hub))}\n"
-                f"export KUBECONFIG={shlex.quote(str(site))}\n"),
+                f"export KUBECONFIG={shlex.quote(str(site))}\n"
+            ),
         }
         for file, text in files.items():
             file.touch(mode=0o600)
@@ -184,8 +191,11 @@ def show_status(lab: Lab, traffic: Traffic):
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument(
-        "--directory", type=Path, default=Path("corbel-demo"),
-        help="where to keep disks, logs and kubeconfigs; it is emptied at each start (default: %(default)s)")
+        "--directory",
+        type=Path,
+        default=Path("corbel-demo"),
+        help="where to keep disks, logs and kubeconfigs; it is emptied at each start (default: %(default)s)",
+    )
     directory = parser.parse_args().directory.absolute()
     requirements.check(directory)
     with claim_directory(directory):

@@ -10,9 +10,16 @@ from mkdocs.structure.files import File
 PROJECT = Path(__file__).resolve().parents[2]
 DOCS = PROJECT / "docs"
 # The pages outside of docs/, with their places in the site.
-OUTSIDE = {PROJECT / source: place for source, place in {
-    "README.md": "overview.md", "CHANGELOG.md": "changelog.md", "CONTRIBUTING.md": "contributing.md",
-    "SECURITY.md": "security.md", "examples/README.md": "examples.md"}.items()}
+OUTSIDE = {
+    PROJECT / source: place
+    for source, place in {
+        "README.md": "overview.md",
+        "CHANGELOG.md": "changelog.md",
+        "CONTRIBUTING.md": "contributing.md",
+        "SECURITY.md": "security.md",
+        "examples/README.md": "examples.md",
+    }.items()
+}
 LINK = re.compile(r"\[([^][]*)\]\((?!\w+:|#)([^)#\s]+)(#[^)\s]*)?\)")
 log = logging.getLogger("mkdocs.hooks")
 
@@ -50,7 +57,7 @@ def _place(file: Path) -> str | None:
 
 
 def _indent_lists(markdown: str) -> str:
-    """CommonMark aligns the content of a list item with the item's text, but MkDocs needs four spaces for each level."""
+    """CommonMark aligns the content of a list item with the item's text, but MkDocs needs four spaces a level."""
     lines, columns, is_code = [], [], False
     for line in markdown.splitlines():
         indent = len(line) - len(line.lstrip(" "))
@@ -61,7 +68,7 @@ def _indent_lists(markdown: str) -> str:
         # MkDocs starts a list, and ends an item of several paragraphs, only after an empty line.
         if marker and (len(columns) == was_in_item or lines[-1].startswith(" ")):
             lines.append("")
-        lines.append("    " * len(columns) + line[columns[-1] if columns else 0:])
+        lines.append("    " * len(columns) + line[columns[-1] if columns else 0 :])
         if marker:
             columns.append(marker.end())
         is_code ^= line.lstrip().startswith("```")

@@ -3,6 +3,7 @@
 h2load sends requests to both over TLS; to etcd it sends gRPC, as kube-apiserver does. The gRPC messages are encoded by
 hand, so that only the standard library is needed. The figures depend on the machine, so only their ratios matter.
 """
+
 import argparse
 import base64
 import concurrent.futures
@@ -53,9 +54,24 @@ class Bench:
         self.wait(HUB + "/readyz")
         pki = hub / "pki"
         self.run(
-            "etcd", "--data-dir", self.directory / "etcd", "--listen-client-urls", ETCD, "--advertise-client-urls", ETCD,
-            "--listen-peer-urls", PEER, "--initial-advertise-peer-urls", PEER, "--initial-cluster", f"default={PEER}",
-            "--cert-file", pki / "server.pem", "--key-file", pki / "server.key")
+            "etcd",
+            "--data-dir",
+            self.directory / "etcd",
+            "--listen-client-urls",
+            ETCD,
+            "--advertise-client-urls",
+            ETCD,
+            "--listen-peer-urls",
+            PEER,
+            "--initial-advertise-peer-urls",
+            PEER,
+            "--initial-cluster",
+            f"default={PEER}",
+            "--cert-file",
+            pki / "server.pem",
+            "--key-file",
+            pki / "server.key",
+        )
         self.wait(ETCD + "/health")
         token = subprocess.run([self.corbel, "token", "--data-dir", hub], capture_output=True, text=True, check=True)
         self.headers = {"authorization": f"Bearer {token.stdout.strip()}", "content-type": "application/json"}
@@ -146,28 +162,47 @@ class Bench:
             halves = {"k": VALUE[:1024], "l": "y" * 1024}
             self.request(MAPS.format("default"), one | {"metadata": {"name": f"of-{client}"}, "data": halves})
         # The same patch changes an object each time, since it swaps two values.
-        swap = json.dumps([
-            {"op": "copy", "from": "/data/k", "path": "/data/m"}, {"op": "move", "from": "/data/l", "path": "/data/k"},
-            {"op": "move", "from": "/data/m", "path": "/data/l"}]).encode()
+        swap = json.dumps(
+            [
+                {"op": "copy", "from": "/data/k", "path": "/data/m"},
+                {"op": "move", "from": "/data/l", "path": "/data/k"},
+                {"op": "move", "from": "/data/m", "path": "/data/l"},
+            ]
+        ).encode()
         print(f"{'':34}{'hub':>12}{'etcd':>12}{'ratio':>8}")
         for clients in (1, 16, 64):
             self.row(
-                f"creates of 2 kB, {clients} clients", "/s", self.rate(HUB + MAPS.format("default"), clients, any_name),
-                self.rate(ETCD + "/etcdserverpb.KV/Put", clients, put))
+                f"creates of 2 kB, {clients} clients",
+                "/s",
+                self.rate(HUB + MAPS.format("default"), clients, any_name),
+                self.rate(ETCD + "/etcdserverpb.KV/Put", clients, put),
+            )
             self.row(
-                f"updates of 2 kB, {clients} clients", "/s",
-                self.rate_of_all(clients, lambda n: self.rate(HUB + MAPS.format("default") + f"/of-{n}", 1, swap, True)),
-                self.rate_of_all(clients, lambda n: self.rate(
-                    ETCD + "/etcdserverpb.KV/Put", 1, grpc((1, b"of-%d" % n), (2, VALUE.encode())))))
+                f"updates of 2 kB, {clients} clients",
+                "/s",
+                self.rate_of_all(
+                    clients, lambda n: self.rate(HUB + MAPS.format("default") + f"/of-{n}", 1, swap, True)
+                ),
+                self.rate_of_all(
+                    clients,
+                    lambda n: self.rate(ETCD + "/etcdserverpb.KV/Put", 1, grpc((1, b"of-%d" % n), (2, VALUE.encode()))),
+                ),
+            )
             self.row(
-                f"gets, {clients} clients", "/s", self.rate(HUB + MAPS.format("default") + "/one", clients),
-                self.rate(ETCD + "/etcdserverpb.KV/Range", clients, key))
+                f"gets, {clients} clients",
+                "/s",
+                self.rate(HUB + MAPS.format("default") + "/one", clients),
+                self.rate(ETCD + "/etcdserverpb.KV/Range", clients, key),
+            )
         self.fill(any_name)
         count = self.request(MAPS.format("default") + "?limit=1")["metadata"].get("remainingItemCount", 0)
         print(f"memory with {count + 1 + self.objects:,} objects: {self.resident() // 1024} MB")
         self.row(
-            f"a list of {self.objects:,}", " ms", self.milliseconds(HUB + MAPS.format("many")),
-            self.milliseconds(ETCD + "/etcdserverpb.KV/Range", grpc((1, b"m/"), (2, b"m0"))))
+            f"a list of {self.objects:,}",
+            " ms",
+            self.milliseconds(HUB + MAPS.format("many")),
+            self.milliseconds(ETCD + "/etcdserverpb.KV/Range", grpc((1, b"m/"), (2, b"m0"))),
+        )
         self.watch(any_name)
         self.idle_watches("on connections of their own", connections=1000, streams=1)
         self.idle_watches("on shared connections", connections=10, streams=1000)
@@ -182,12 +217,20 @@ class Bench:
         print(f"{'objects':>9}{'a create':>12}{'a get':>12}{'an event':>12}{'memory':>10}")
         size, stored = 1000, 0
         while size <= largest:
-            self.load(HUB + MAPS.format("many"), 64, any_name, f"--requests={size - stored}", "--max-concurrent-streams=1")
-            create = self.cost(lambda: self.load(maps, 16, any_name, "--requests=2000", "--max-concurrent-streams=1"), 2000)
-            get = self.cost(lambda: self.load(maps + "/one", 16, None, "--requests=5000", "--max-concurrent-streams=1"), 5000)
+            self.load(
+                HUB + MAPS.format("many"), 64, any_name, f"--requests={size - stored}", "--max-concurrent-streams=1"
+            )
+            create = self.cost(
+                lambda: self.load(maps, 16, any_name, "--requests=2000", "--max-concurrent-streams=1"), 2000
+            )
+            get = self.cost(
+                lambda: self.load(maps + "/one", 16, None, "--requests=5000", "--max-concurrent-streams=1"), 5000
+            )
             stored = size + 2000
             event = self.event_cost(any_name, create)
-            print(f"{size:>9,}{create:>9.0f} µs{get:>9.0f} µs{event:>9.1f} µs{self.resident() // 1024:>7} MB", flush=True)
+            print(
+                f"{size:>9,}{create:>9.0f} µs{get:>9.0f} µs{event:>9.1f} µs{self.resident() // 1024:>7} MB", flush=True
+            )
             size *= 10
 
     def cost(self, work, count: int) -> float:
@@ -239,7 +282,13 @@ class Bench:
         reader = subprocess.Popen([*command, url], stdout=subprocess.PIPE, text=True)
         time.sleep(2)
         self.load(
-            HUB + maps, 1, body, f"--requests={changes * self.seconds}", f"--rps={changes}", "--max-concurrent-streams=1")
+            HUB + maps,
+            1,
+            body,
+            f"--requests={changes * self.seconds}",
+            f"--rps={changes}",
+            "--max-concurrent-streams=1",
+        )
         output = reader.communicate()[0]
         received = int(re.search(r"\((\d+)\) data", output)[1]) / size
         expected = watches * changes * self.seconds
@@ -269,8 +318,7 @@ class Bench:
 
     def wait_for_watches(self, count: int) -> None:
         for _ in range(300):
-            open_watches = re.findall(
-                r'^apiserver_longrunning_requests.*"configmaps".* (\d+)$', self.metrics(), re.M)
+            open_watches = re.findall(r'^apiserver_longrunning_requests.*"configmaps".* (\d+)$', self.metrics(), re.M)
             if sum(map(int, open_watches)) >= count:
                 return
             time.sleep(0.1)

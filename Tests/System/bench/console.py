@@ -4,6 +4,7 @@ A hub gets clusters of three hosts. No agent runs: this script writes the status
 the hub's own controllers claim the hosts and create the revisions and updates. The script then follows the links from
 `/`, and times one page of each kind, so a new page is measured as soon as another links to it.
 """
+
 import argparse
 import collections
 import concurrent.futures
@@ -41,8 +42,16 @@ class Hub:
 
     @contextlib.contextmanager
     def serving(self):
-        command = [self.corbel, "serve", "--data-dir", self.directory, "--listen", f"127.0.0.1:{self.port}",
-                   "--heartbeat-timeout", "24h"]
+        command = [
+            self.corbel,
+            "serve",
+            "--data-dir",
+            self.directory,
+            "--listen",
+            f"127.0.0.1:{self.port}",
+            "--heartbeat-timeout",
+            "24h",
+        ]
         with tempfile.TemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as self.process:
             try:
                 wait("the hub to respond", self.responds, seconds=60)
@@ -93,6 +102,7 @@ class Hub:
 
     def settle(self) -> None:
         """Waits until the hub's controllers have nothing left to do."""
+
         def seconds() -> float:
             fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
             return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
@@ -127,9 +137,16 @@ class Site:
         self.pivot()
 
     def paused_cluster(self) -> dict:
-        cluster = manifest("EdgeCluster", self.name, {
-            "paused": True, "profiles": [{"name": "shop", "version": "1.0.0"}], "variables": {"network": "first"},
-            "pools": [{"name": "control-plane", "role": "control-plane", "hosts": self.hosts}]})
+        cluster = manifest(
+            "EdgeCluster",
+            self.name,
+            {
+                "paused": True,
+                "profiles": [{"name": "shop", "version": "1.0.0"}],
+                "variables": {"network": "first"},
+                "pools": [{"name": "control-plane", "role": "control-plane", "hosts": self.hosts}],
+            },
+        )
         cluster["metadata"]["labels"] = {"region": f"region-{self.number % 12}"}
         return cluster
 
@@ -142,30 +159,63 @@ class Site:
         host["metadata"]["labels"] = {"site": self.name, "region": f"region-{self.number % 12}"}
         uid = self.hub.call("POST", f"{self.objects}/edgehosts", host)["metadata"]["uid"]
         slot = {"version": f"1.{self.number % 4}.0", "digest": "sha256:" + "0" * 64}
-        self.hub.call("PATCH", f"{self.objects}/edgehosts/{name}/status", {"status": {
-            "address": address, "agentVersion": "0.1.0", "bootID": uid, "os": {"slot": "A", **slot},
-            "slots": {"booted": "A", "committed": "A", "a": {**slot, "state": "Complete"}},
-            "inventory": {"processors": 16, "memoryBytes": 64 << 30, "slotBytes": 8 << 30, "imageRoomBytes": 80 << 30},
-            "publicKeyDigest": uid.replace("-", "") * 2}})
+        self.hub.call(
+            "PATCH",
+            f"{self.objects}/edgehosts/{name}/status",
+            {
+                "status": {
+                    "address": address,
+                    "agentVersion": "0.1.0",
+                    "bootID": uid,
+                    "os": {"slot": "A", **slot},
+                    "slots": {"booted": "A", "committed": "A", "a": {**slot, "state": "Complete"}},
+                    "inventory": {
+                        "processors": 16,
+                        "memoryBytes": 64 << 30,
+                        "slotBytes": 8 << 30,
+                        "imageRoomBytes": 80 << 30,
+                    },
+                    "publicKeyDigest": uid.replace("-", "") * 2,
+                }
+            },
+        )
         if not self.is_unreachable:
-            user = (("impersonate-user", f"corbel:host:{self.project}:{name}"), ("impersonate-group", "corbel:hosts"),
-                    ("impersonate-group", f"corbel:host-uid:{uid}"))
+            user = (
+                ("impersonate-user", f"corbel:host:{self.project}:{name}"),
+                ("impersonate-group", "corbel:hosts"),
+                ("impersonate-group", f"corbel:host-uid:{uid}"),
+            )
             self.hub.call("POST", "/registration/v1alpha1/heartbeat", {}, user)
 
     def report(self) -> dict:
         finding = {"level": "Yellow", "reason": "NodeNotReady", "message": f"the node {self.hosts[2]} is not ready"}
         return {
-            "phase": "Running", "owner": "Site", "epoch": 2, "pivot": {"step": "Deleted", "epoch": 2, "digest": "none"},
-            "members": self.hosts, "controlPlaneMembers": self.hosts, "datastoreLeader": self.hosts[0], "hosts": 3,
-            "readyHosts": 2 if self.is_degraded else 3, "kubernetesVersion": f"v1.33.{3 + self.number % 4}",
-            "health": {"level": "Yellow", "reasons": [finding]} if self.is_degraded else {"level": "Green"}}
+            "phase": "Running",
+            "owner": "Site",
+            "epoch": 2,
+            "pivot": {"step": "Deleted", "epoch": 2, "digest": "none"},
+            "members": self.hosts,
+            "controlPlaneMembers": self.hosts,
+            "datastoreLeader": self.hosts[0],
+            "hosts": 3,
+            "readyHosts": 2 if self.is_degraded else 3,
+            "kubernetesVersion": f"v1.33.{3 + self.number % 4}",
+            "health": {"level": "Yellow", "reasons": [finding]} if self.is_degraded else {"level": "Green"},
+        }
 
     def start(self) -> None:
         """Reports that the site runs the revision that the hub has made, and then changes the spec of some sites."""
         cluster = self.awaited(lambda status: status.get("latestRevision"), "a revision")
-        self.hub.call("PATCH", f"{self.path}/status", {"status": {
-            "currentRevision": cluster["status"]["latestRevision"],
-            "membersGeneration": cluster["metadata"]["generation"]}})
+        self.hub.call(
+            "PATCH",
+            f"{self.path}/status",
+            {
+                "status": {
+                    "currentRevision": cluster["status"]["latestRevision"],
+                    "membersGeneration": cluster["metadata"]["generation"],
+                }
+            },
+        )
         if self.has_update:
             self.hub.call("PATCH", self.path, {"spec": {"variables": {"network": "second"}}})
             self.awaited(lambda status: status.get("openUpdates"), "an update")
@@ -202,8 +252,9 @@ def kind_of(url: str) -> str:
     """Returns what the pages have in common that differ only in their object or in the value of a filter."""
     path, _, query = url.partition("?")
     parts = [re.sub(r"^chain-\d+$", "PROJECT", part) for part in path.split("/")]
-    path = "/".join("NAME" if before == "PROJECT" or re.search(r"\d", part) else part
-                    for before, part in zip(["", *parts], parts))
+    path = "/".join(
+        "NAME" if before == "PROJECT" or re.search(r"\d", part) else part for before, part in zip(["", *parts], parts)
+    )
     names = sorted({name for name, _ in urllib.parse.parse_qsl(query)})
     return path + ("?" + "&".join(names) if names else "")
 

@@ -47,8 +47,22 @@ def build(corbel: str, agent: Path, directory: Path, suites: list[str]) -> set[s
     included = ",".join(package for package, group in rows if group in GROUPS).replace("ARCH", "amd64")
     run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={included}", RELEASE, root, *apt_sources(suites))
     packages = versions(root)
-    run(corbel, "image", "build", "--from", root, "--name", "system", "--version", f"1.0.{len(suites)}",
-        "--agent", agent, "--out", image, "--no-push")
+    run(
+        corbel,
+        "image",
+        "build",
+        "--from",
+        root,
+        "--name",
+        "system",
+        "--version",
+        f"1.0.{len(suites)}",
+        "--agent",
+        agent,
+        "--out",
+        image,
+        "--no-push",
+    )
     return packages
 
 
@@ -71,8 +85,19 @@ def patch_sizes(old: Path, new: Path) -> dict[str, int]:
     before, after, patch = old.with_suffix(".tar"), new.with_suffix(".tar"), new.with_suffix(".patch")
     commands = {
         "zstd --patch-from": ["zstd", "-qf", "-19", "-T0", "--long=31", "--patch-from", before, after, "-o", patch],
-        "xdelta3": ["xdelta3", "-ef", "-9", "-S", "lzma", "-B", min(before.stat().st_size, (1 << 31) - 1),
-                    "-s", before, after, patch],
+        "xdelta3": [
+            "xdelta3",
+            "-ef",
+            "-9",
+            "-S",
+            "lzma",
+            "-B",
+            min(before.stat().st_size, (1 << 31) - 1),
+            "-s",
+            before,
+            after,
+            patch,
+        ],
     }
     sizes = {}
     for name, command in commands.items():
@@ -116,10 +141,23 @@ def kubernetes(corbel: str, scratch: Path):
     for version in KUBERNETES:
         for source in [programs.kubernetes(version), programs.etcd()]:
             shutil.copytree(source, scratch / version / "programs", dirs_exist_ok=True)
-        run(corbel, "image", "kubernetes", "--from", scratch / version / "programs", "--version", version,
-            "--out", scratch / version / "image", "--no-push")
-    compare(f"Kubernetes {' to '.join(KUBERNETES)}, without container images", corbel,
-            *(scratch / version for version in KUBERNETES))
+        run(
+            corbel,
+            "image",
+            "kubernetes",
+            "--from",
+            scratch / version / "programs",
+            "--version",
+            version,
+            "--out",
+            scratch / version / "image",
+            "--no-push",
+        )
+    compare(
+        f"Kubernetes {' to '.join(KUBERNETES)}, without container images",
+        corbel,
+        *(scratch / version for version in KUBERNETES),
+    )
 
 
 def main(corbel: str, program: str):

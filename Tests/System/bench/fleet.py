@@ -4,6 +4,7 @@ The program in `fleet/` plays hosts that speak the agent's protocol over TLS, ea
 connection. Provisioning and the pivot are left out: the administrator writes the status of a healthy site that has
 pivoted, and the hub's controllers claim its hosts and create its revision. See docs/development/benchmarks.md.
 """
+
 import argparse
 import contextlib
 import json
@@ -34,8 +35,12 @@ from .fleet_processes import (
 
 # The format of each column, and its aim for 15,000 hosts at one hub.
 COLUMNS = {
-    "idle CPU": ("{:.3f} cores", 0.15), "memory/host": ("{:.1f} kB", 50), "connection": ("{:.1f} kB", None),
-    "site/day": ("{:.2f} MB", 1), "logs": ("{:,.0f} ms", 1000), "reconnect": ("{:.1f} s", 25),
+    "idle CPU": ("{:.3f} cores", 0.15),
+    "memory/host": ("{:.1f} kB", 50),
+    "connection": ("{:.1f} kB", None),
+    "site/day": ("{:.2f} MB", 1),
+    "logs": ("{:,.0f} ms", 1000),
+    "reconnect": ("{:.1f} s", 25),
     "reads p99": ("{:,.0f} ms", 250),
 }
 
@@ -104,6 +109,7 @@ class Measurement:
     @contextlib.contextmanager
     def counting(self, operation: str, count: int):
         """Reports what each of `count` operations in the block has cost, until the hubs have settled."""
+
         def totals() -> dict[str, float]:
             counts = self.generators.counts()
             return {"requests": counts["requests"], "bytes": counts["bytes"], **self.servers.etcd_requests()}
@@ -113,7 +119,8 @@ class Measurement:
         self.servers.settle(self.size, lambda: self.generators.counts()["jobs"])
         costs = {name: total - before[name] for name, total in totals().items()}
         costs["ms of the hubs' CPU"] = 1000 * sum(
-            cpu_seconds(hub.process) - times.get(hub.process.pid, 0) for hub in self.servers.hubs)
+            cpu_seconds(hub.process) - times.get(hub.process.pid, 0) for hub in self.servers.hubs
+        )
         self.report(f"{operation}: " + ", ".join(f"{cost / count:,.1f} {name}" for name, cost in costs.items()))
 
     def columns(self, empty: int) -> dict:
@@ -125,9 +132,13 @@ class Measurement:
         idle = self.idle()
         memory = self.servers.memory()
         self.report(f"{memory / 1e6:,.0f} MB; {unconnected / 1e6:,.0f} MB unconnected, {empty / 1e6:,.0f} MB empty")
-        return {"memory/host": (memory - empty) / self.size / 1000,
-                "connection": (memory - unconnected) / self.size / 1000,
-                **idle, **self.logs(), **(self.failover() if self.servers.etcd else self.restart())}
+        return {
+            "memory/host": (memory - empty) / self.size / 1000,
+            "connection": (memory - unconnected) / self.size / 1000,
+            **idle,
+            **self.logs(),
+            **(self.failover() if self.servers.etcd else self.restart()),
+        }
 
     def idle(self) -> dict:
         interval, leader = self.generators.sample("heartbeat interval"), self.servers.leader()
@@ -159,8 +170,10 @@ class Measurement:
             request = json.dumps({"id": host["name"], "expires": expires, "sinceSeconds": 60})
             began = time.time()
             self.servers.hubs[0].api.call(
-                "PATCH", f"{API}/namespaces/{host['project']}/edgehosts/{host['name']}",
-                {"metadata": {"annotations": {"corbel.dev/logs": request}}})
+                "PATCH",
+                f"{API}/namespaces/{host['project']}/edgehosts/{host['name']}",
+                {"metadata": {"annotations": {"corbel.dev/logs": request}}},
+            )
             times.append(1000 * (self.generators.sample(f"receipt of {host['name']}") - began))
         self.report(f"requests for logs: median {statistics.median(times):,.0f} ms, worst {max(times):,.0f} ms")
         return {"logs": max(times)}
@@ -176,8 +189,10 @@ class Measurement:
     def failover(self) -> dict:
         leader, counts = self.servers.leader(), self.generators.counts()
         survivor = next(hub for hub in self.servers.hubs if hub is not leader)
-        with Watch(survivor.api, "edgehosts", is_not_reachable) as marked, \
-                self.counting("a host's share of a failover", counts[f"sessions at {leader.address}"]):
+        with (
+            Watch(survivor.api, "edgehosts", is_not_reachable) as marked,
+            self.counting("a host's share of a failover", counts[f"sessions at {leader.address}"]),
+        ):
             killed = time.monotonic()
             leader.kill()
             self.servers.hubs.remove(leader)
@@ -204,8 +219,10 @@ class Measurement:
             times = sorted(1000 * user.sample(f"read {number}") for number in range(max(1, user.counts()["reads"])))
             failures = user.counts()["failed reads"]
         self.report(f"{lost:,} hosts are back after {seconds:.1f} s, with {self.servers.memory() / 1e6:,.0f} MB in use")
-        self.report(f"{len(times):,} reads meanwhile: median {statistics.median(times):,.0f} ms, "
-                    f"worst {times[-1]:,.0f} ms, {failures:,} failed attempts")
+        self.report(
+            f"{len(times):,} reads meanwhile: median {statistics.median(times):,.0f} ms, "
+            f"worst {times[-1]:,.0f} ms, {failures:,} failed attempts"
+        )
         return {"reconnect": seconds, "reads p99": times[math.ceil(0.99 * len(times)) - 1]}
 
     def change_profile(self) -> None:
@@ -219,8 +236,10 @@ class Measurement:
             for project in PROJECTS:
                 api.call("PATCH", f"{API}/namespaces/{project}/clusterprofiles/shop", {"spec": spec})
             follow("pending updates", clusters, updates.count)
-        self.report(f"{clusters:,} clusters have their pending update {time.monotonic() - began:.1f} s after a profile "
-                    "change (aim for 5,000: 60 s)")
+        self.report(
+            f"{clusters:,} clusters have their pending update {time.monotonic() - began:.1f} s after a profile "
+            "change (aim for 5,000: 60 s)"
+        )
         follow("sites with their update", clusters, lambda: self.generators.counts()["sites with an update"])
         self.report(f"all sites have read their update after {time.monotonic() - began:.1f} s")
         counts = self.generators.counts()
@@ -259,8 +278,13 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--no-sites", dest="sites", action="store_false", help="play only unclaimed hosts")
     parser.add_argument("--directory", help="where to keep the fleet for later runs, and the logs")
     parser.add_argument("--periods", type=int, default=2, help="for how many heartbeat intervals the fleet is idle")
-    parser.add_argument("--observe", type=int, default=90, metavar="SECONDS",
-                        help="for how long hosts are watched after one of several hubs was killed")
+    parser.add_argument(
+        "--observe",
+        type=int,
+        default=90,
+        metavar="SECONDS",
+        help="for how long hosts are watched after one of several hubs was killed",
+    )
     options = parser.parse_args()
     if min(*options.hosts, options.hubs, options.periods) < 1:
         parser.error("--hosts, --hubs and --periods must be at least 1")

@@ -1,4 +1,5 @@
 """Grows the fleet of `fleet.py`, and keeps a copy of each size."""
+
 import argparse
 import concurrent.futures
 import pathlib
@@ -14,10 +15,19 @@ PROJECTS = [f"chain-{number}" for number in range(1, 11)]
 CHART = {
     "Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}",
     "values.yaml": "services: [scanner, printer, payments, stock]",
-    "templates/services.yaml": "{{ range .Values.services }}\n---\n" + documents([
-        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ . }}"}, "data": {"settings": "a" * 2000}},
-        manifest("Service", "{{ . }}", {"selector": {"app": "{{ . }}"}, "ports": [{"port": 80}]}, "v1"),
-    ]) + "\n{{ end }}",
+    "templates/services.yaml": "{{ range .Values.services }}\n---\n"
+    + documents(
+        [
+            {
+                "apiVersion": "v1",
+                "kind": "ConfigMap",
+                "metadata": {"name": "{{ . }}"},
+                "data": {"settings": "a" * 2000},
+            },
+            manifest("Service", "{{ . }}", {"selector": {"app": "{{ . }}"}, "ports": [{"port": 80}]}, "v1"),
+        ]
+    )
+    + "\n{{ end }}",
 }
 
 
@@ -44,9 +54,17 @@ class Site(console.Site):
     def identities(self, is_claimed: bool) -> list[dict]:
         """Describes the hosts to the generator. They connect from one address, as if through the site's router."""
         network = f"{self.number // 256}.{self.number % 256}"
-        return [{"project": self.project, "name": name, "address": f"10.{network}.{10 + index}",
-                 "source": f"127.{network}.2", "cluster": self.name if is_claimed else "", "isLeader": index == 0}
-                for index, name in enumerate(self.hosts)]
+        return [
+            {
+                "project": self.project,
+                "name": name,
+                "address": f"10.{network}.{10 + index}",
+                "source": f"127.{network}.2",
+                "cluster": self.name if is_claimed else "",
+                "isLeader": index == 0,
+            }
+            for index, name in enumerate(self.hosts)
+        ]
 
 
 def copy(source: pathlib.Path, target: pathlib.Path) -> None:
@@ -128,8 +146,20 @@ class Population:
         for project in PROJECTS:
             create_project(api, project)
             if self.options.sites:
-                subprocess.run([api.corbel, "pack", "push", chart, "--namespace", project,
-                                "--kubeconfig", api.directory / "admin.kubeconfig"], check=True, capture_output=True)
+                subprocess.run(
+                    [
+                        api.corbel,
+                        "pack",
+                        "push",
+                        chart,
+                        "--namespace",
+                        project,
+                        "--kubeconfig",
+                        api.directory / "admin.kubeconfig",
+                    ],
+                    check=True,
+                    capture_output=True,
+                )
             for item in profile(max_pods=110) if self.options.sites else []:
                 api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
 
@@ -147,9 +177,14 @@ class Population:
                 generators.play(servers, hosts)
 
     def add_sites(self, api: Administrator, count: int) -> None:
-        statuses = {cluster["metadata"]["name"]: cluster.get("status", {}) for project in PROJECTS
-                    for cluster in api.call("GET", f"{API}/namespaces/{project}/edgeclusters")["items"]}
+        statuses = {
+            cluster["metadata"]["name"]: cluster.get("status", {})
+            for project in PROJECTS
+            for cluster in api.call("GET", f"{API}/namespaces/{project}/edgeclusters")["items"]
+        }
         sites = [Site(api, number) for number in range(count)]
-        for what, step, result in (("created clusters", Site.create, "latestRevision"),
-                                   ("running clusters", Site.start, "currentRevision")):
+        for what, step, result in (
+            ("created clusters", Site.create, "latestRevision"),
+            ("running clusters", Site.start, "currentRevision"),
+        ):
             for_each(what, step, [site for site in sites if result not in statuses.get(site.name, {})])

@@ -1,4 +1,5 @@
 """The processes of `fleet.py`: hubs, their etcd, and the load generators."""
+
 import collections
 import contextlib
 import http.client
@@ -129,11 +130,26 @@ class Servers(contextlib.ExitStack):
 
     def start_etcd(self) -> None:
         url, peer = f"http://{ETCD}", f"http://{ETCD_PEER}"
-        self.etcd = subprocess.Popen([
-            "etcd", "--data-dir", self.directory / "etcd", "--quota-backend-bytes", str(8 << 30),
-            "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peer,
-            "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}",
-        ], stderr=self.enter_context(open(self.directory / "etcd.log", "w")))
+        self.etcd = subprocess.Popen(
+            [
+                "etcd",
+                "--data-dir",
+                self.directory / "etcd",
+                "--quota-backend-bytes",
+                str(8 << 30),
+                "--listen-client-urls",
+                url,
+                "--advertise-client-urls",
+                url,
+                "--listen-peer-urls",
+                peer,
+                "--initial-advertise-peer-urls",
+                peer,
+                "--initial-cluster",
+                f"default={peer}",
+            ],
+            stderr=self.enter_context(open(self.directory / "etcd.log", "w")),
+        )
         self.callback(stop, [self.etcd])
         health = ["curl", "--fail", "-s", "--max-time", "5", f"{url}/health"]
         wait("etcd to respond", lambda: subprocess.run(health, capture_output=True).returncode == 0, seconds=120)
@@ -149,8 +165,10 @@ class Servers(contextlib.ExitStack):
         if not self.etcd:
             return {}
         metrics = subprocess.check_output(["curl", "--fail", "-s", f"http://{ETCD}/metrics"], text=True)
-        return {f"etcd {title}": float(re.search(rf"^etcd_mvcc_{name}_total (\S+)", metrics, re.MULTILINE)[1])
-                for title, name in [("reads", "range"), ("writes", "put")]}
+        return {
+            f"etcd {title}": float(re.search(rf"^etcd_mvcc_{name}_total (\S+)", metrics, re.MULTILINE)[1])
+            for title, name in [("reads", "range"), ("writes", "put")]
+        }
 
     def memory(self) -> int:
         return sum(anonymous_bytes(hub.process) for hub in self.hubs)
@@ -179,9 +197,14 @@ class Generators(contextlib.ExitStack):
         self.callback(self.show_errors)
 
     def start(self, verb: str, hubs: list[Hub], hosts: list[dict]) -> None:
-        process = self.enter_context(subprocess.Popen(
-            [self.program, "-pki", hubs[0].data / "pki", "-keys", self.keys],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        process = self.enter_context(
+            subprocess.Popen(
+                [self.program, "-pki", hubs[0].data / "pki", "-keys", self.keys],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                text=True,
+            )
+        )
         self.processes.append(process)
         self.send(process, verb=verb, hubs=[hub.address for hub in hubs], hosts=hosts)
 
@@ -189,7 +212,7 @@ class Generators(contextlib.ExitStack):
         """Returns once all hosts have a session and the hubs have settled, with the seconds until the former."""
         began = time.monotonic()
         for first in range(0, len(hosts), HOSTS_PER_PROCESS):
-            batch = hosts[first:first + HOSTS_PER_PROCESS]
+            batch = hosts[first : first + HOSTS_PER_PROCESS]
             self.start("play", servers.hubs, batch)
             follow("sessions", first + len(batch), lambda: self.counts()["sessions"])
         seconds = time.monotonic() - began

@@ -28,9 +28,23 @@ class Server:
         """Returns curl's report of a request, and the header Location."""
         url = path if path.startswith("https:") else self.url + path
         result = subprocess.run(
-            ["curl", "-sS", "--fail", "-H", "Expect:", "--output", "/dev/null", "--write-out",
-             "%{json}\n%header{location}", *map(str, self.options + list(options)), url],
-            check=True, stdout=subprocess.PIPE, text=True)
+            [
+                "curl",
+                "-sS",
+                "--fail",
+                "-H",
+                "Expect:",
+                "--output",
+                "/dev/null",
+                "--write-out",
+                "%{json}\n%header{location}",
+                *map(str, self.options + list(options)),
+                url,
+            ],
+            check=True,
+            stdout=subprocess.PIPE,
+            text=True,
+        )
         report, location = result.stdout.split("\n")
         return json.loads(report) | {"location": location}
 
@@ -49,8 +63,12 @@ class Server:
 
 
 def start_hub(program: str, data: Path) -> Server:
-    process = subprocess.Popen([program, "serve", "--data-dir", data, "--listen", "127.0.0.1:0", "--end-with-input"],
-                               stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    process = subprocess.Popen(
+        [program, "serve", "--data-dir", data, "--listen", "127.0.0.1:0", "--end-with-input"],
+        stdin=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+    )
     url = next(line.split()[-1] for line in process.stderr if line.startswith("serving on"))
     pki = data / "pki"
     return Server(process, url, ["--cacert", pki / "ca.pem", "--cert", pki / "admin.pem", "--key", pki / "admin.key"])
@@ -59,11 +77,18 @@ def start_hub(program: str, data: Path) -> Server:
 def start_docker_registry(program: str, directory: Path, pki: Path) -> Server:
     with socket.create_server(("127.0.0.1", 0)) as probe:
         address = f"127.0.0.1:{probe.getsockname()[1]}"
-    (directory / "config.json").write_text(json.dumps({
-        "version": 0.1, "storage": {"filesystem": {"rootdirectory": f"{directory}/docker"}, "delete": {"enabled": True}},
-        "http": {"addr": address, "tls": {"certificate": f"{pki}/server.pem", "key": f"{pki}/server.key"}}}))
-    process = subprocess.Popen([program, "serve", directory / "config.json"],
-                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    (directory / "config.json").write_text(
+        json.dumps(
+            {
+                "version": 0.1,
+                "storage": {"filesystem": {"rootdirectory": f"{directory}/docker"}, "delete": {"enabled": True}},
+                "http": {"addr": address, "tls": {"certificate": f"{pki}/server.pem", "key": f"{pki}/server.key"}},
+            }
+        )
+    )
+    process = subprocess.Popen(
+        [program, "serve", directory / "config.json"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    )
     server = Server(process, f"https://{address}", ["--cacert", pki / "ca.pem"])
     server.curl("/v2/", "--retry", 10, "--retry-connrefused", "--no-show-error")
     return server

@@ -4,6 +4,7 @@ A hub holds clusters of three hosts on a profile of eight small layers, each clu
 change is to a setting of the kubelet in that profile. The hosts are only announced, so the clusters have their
 revisions but do not run; a rehearsal starts from a healthy cluster either way.
 """
+
 import argparse
 import contextlib
 import json
@@ -41,8 +42,13 @@ def profile(max_pods: int) -> list[dict]:
         "k8s": {"cluster": {"config": {"kubeletConfiguration": {"maxPods": max_pods}}}},
     }
     packs, layers = [], []
-    for layer, name in (("os", "system"), ("k8s", "edge-k8s"), ("cni", "network"), ("csi", "storage"),
-                        *(("addon", f"add-on-{letter}") for letter in "abcd")):
+    for layer, name in (
+        ("os", "system"),
+        ("k8s", "edge-k8s"),
+        ("cni", "network"),
+        ("csi", "storage"),
+        *(("addon", f"add-on-{letter}") for letter in "abcd"),
+    ):
         reference = {"name": name, "version": "1.33.6"}
         content = {} if layer in values else {"manifests": workloads(name)}
         packs.append(manifest("Pack", f"{name}-1.33.6", {**reference, "layer": layer, **content}))

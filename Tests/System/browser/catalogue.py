@@ -27,10 +27,20 @@ spec:
 """
 
 VARIABLES = [
-    {"name": "storeNumber", "displayName": "Store number", "description": "As on the receipts.", "required": True,
-     "regex": "^[0-9]{4}$"},
-    {"name": "currency", "displayName": "Currency", "default": "EUR", "inputType": "dropdown",
-     "options": [{"value": "EUR"}, {"value": "CHF"}, {"value": "DKK"}]},
+    {
+        "name": "storeNumber",
+        "displayName": "Store number",
+        "description": "As on the receipts.",
+        "required": True,
+        "regex": "^[0-9]{4}$",
+    },
+    {
+        "name": "currency",
+        "displayName": "Currency",
+        "default": "EUR",
+        "inputType": "dropdown",
+        "options": [{"value": "EUR"}, {"value": "CHF"}, {"value": "DKK"}],
+    },
     {"name": "greeting", "displayName": "Greeting", "description": "At the top of a receipt.", "default": "Welcome"},
 ]
 TILL_VALUES = """\
@@ -51,14 +61,24 @@ def digest(text: str) -> str:
 
 
 def pack(name: str, version: str, layer: str, title: str, description: str, **spec) -> dict:
-    return manifest("Pack", f"{name}-{version}", {
-        "name": name, "version": version, "layer": layer, "displayName": title, "description": description, **spec})
+    return manifest(
+        "Pack",
+        f"{name}-{version}",
+        {"name": name, "version": version, "layer": layer, "displayName": title, "description": description, **spec},
+    )
 
 
 def workload(name: str, version: str, layer: str, title: str, description: str) -> dict:
     content = DEPLOYMENT.replace("NAME", name).replace("VERSION", version)
-    return pack(name, version, layer, title, description, values="replicas: 2\nlogLevel: warn\n",
-                manifests=[{"name": "workload", "content": content}])
+    return pack(
+        name,
+        version,
+        layer,
+        title,
+        description,
+        values="replicas: 2\nlogLevel: warn\n",
+        manifests=[{"name": "workload", "content": content}],
+    )
 
 
 def layer(name: str, kind: str, pack_name: str, version: str, values: str = "") -> dict:
@@ -66,8 +86,11 @@ def layer(name: str, kind: str, pack_name: str, version: str, values: str = "") 
 
 
 def profile(name: str, version: str, kind: str, description: str, layers: list[dict], **spec) -> dict:
-    return manifest("ClusterProfile", f"{name}-{version}", {
-        "profileName": name, "version": version, "type": kind, "description": description, "layers": layers, **spec})
+    return manifest(
+        "ClusterProfile",
+        f"{name}-{version}",
+        {"profileName": name, "version": version, "type": kind, "description": description, "layers": layers, **spec},
+    )
 
 
 def platform(version: str) -> list[dict]:
@@ -78,9 +101,18 @@ def platform(version: str) -> list[dict]:
     return [
         pack("debian", system, "os", "Debian 12", "The shops' operating system, with containerd.", values=image),
         pack("edge-k8s", kubernetes, "k8s", "Kubernetes", "Kubernetes by kubeadm, with etcd on the control plane."),
-        profile("shop-platform", version, "infra", "Debian, Kubernetes, the pod network and replicated storage.", [
-            layer("os", "os", "debian", system), layer("kubernetes", "k8s", "edge-k8s", kubernetes, kubelet),
-            layer("network", "cni", "cilium", "1.18.4"), layer("storage", "csi", "longhorn", "1.9.1")]),
+        profile(
+            "shop-platform",
+            version,
+            "infra",
+            "Debian, Kubernetes, the pod network and replicated storage.",
+            [
+                layer("os", "os", "debian", system),
+                layer("kubernetes", "k8s", "edge-k8s", kubernetes, kubelet),
+                layer("network", "cni", "cilium", "1.18.4"),
+                layer("storage", "csi", "longhorn", "1.9.1"),
+            ],
+        ),
     ]
 
 
@@ -95,13 +127,27 @@ def objects() -> list[dict]:
         workload("signage", "2.0.3", "addon", "Digital signage", "Plays offers on the screens in a shop."),
         *(workload("till", version, "addon", "Point of sale", "The tills' back end.") for version in tills.values()),
         *(item for version in KUBERNETES for item in platform(version)),
-        *(profile("checkout", version, "add-on", "The point of sale behind an ingress.", [
-            layer("ingress", "addon", "ingress", "1.14.1"), layer("till", "addon", "till", till, TILL_VALUES)],
-            variables=VARIABLES) for version, till in tills.items()),
-        profile("monitoring", "1.0.0", "add-on", "Metrics of hosts and workloads.",
-                [layer("prometheus", "addon", "prometheus", "3.5.0")]),
-        profile("screens", "1.2.0", "add-on", "For shops with displays.",
-                [layer("signage", "addon", "signage", "2.0.3")]),
+        *(
+            profile(
+                "checkout",
+                version,
+                "add-on",
+                "The point of sale behind an ingress.",
+                [layer("ingress", "addon", "ingress", "1.14.1"), layer("till", "addon", "till", till, TILL_VALUES)],
+                variables=VARIABLES,
+            )
+            for version, till in tills.items()
+        ),
+        profile(
+            "monitoring",
+            "1.0.0",
+            "add-on",
+            "Metrics of hosts and workloads.",
+            [layer("prometheus", "addon", "prometheus", "3.5.0")],
+        ),
+        profile(
+            "screens", "1.2.0", "add-on", "For shops with displays.", [layer("signage", "addon", "signage", "2.0.3")]
+        ),
     ]
     return sorted(found, key=lambda item: item["kind"] != "Pack")
 
@@ -115,7 +161,8 @@ def kiosk(system: str) -> list[dict]:
     packs = [
         pack("kiosk-os", "1.0.0", "os", "System", "", values=f"options: {{system: {{uri: '{system}'}}}}"),
         pack("edge-k8s", "1.33.6", "k8s", "Kubernetes", "", values="metricsServer: {enabled: false}"),
-        pack("routes", "1.0.0", "cni", "Routes", "")]
+        pack("routes", "1.0.0", "cni", "Routes", ""),
+    ]
     specs = [item["spec"] for item in packs]
     layers = [layer(spec["layer"], spec["layer"], spec["name"], spec["version"]) for spec in specs]
     return [*packs, profile("kiosk", "1.0.0", "infra", "A kiosk.", layers)]

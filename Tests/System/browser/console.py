@@ -19,8 +19,10 @@ WIDE, NARROW = 1360, 390
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
 # Chromium also logs a refused form, a hub that a test has stopped, the journal of a host that has no agent, and how
 # noVNC tests for H.264.
-EXPECTED_LOG = re.compile(r"Failed to load resource: (the server responded with a status of 4|net::ERR_)"
-                          r"|/journal\?.* status of 503|A VideoFrame was garbage collected")
+EXPECTED_LOG = re.compile(
+    r"Failed to load resource: (the server responded with a status of 4|net::ERR_)"
+    r"|/journal\?.* status of 503|A VideoFrame was garbage collected"
+)
 
 
 class Console:
@@ -28,8 +30,14 @@ class Console:
 
     def __init__(self, downloads: Path):
         options = webdriver.ChromeOptions()
-        for argument in ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu",
-                         "--hide-scrollbars", "--ignore-certificate-errors"]:
+        for argument in [
+            "--headless=new",
+            "--no-sandbox",
+            "--disable-dev-shm-usage",
+            "--disable-gpu",
+            "--hide-scrollbars",
+            "--ignore-certificate-errors",
+        ]:
             options.add_argument(argument)
         options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
         self.driver = webdriver.Chrome(options=options, service=webdriver.ChromeService("/usr/bin/chromedriver"))
@@ -50,11 +58,13 @@ class Console:
     def text(self, within: str = "") -> str:
         """Returns the visible text of the page, or of the card or table row with a title, in a single line."""
         return self.script(
-            "return test.words((arguments[0] ? test.part(arguments[0]) : document.body)?.innerText ?? '')", within)
+            "return test.words((arguments[0] ? test.part(arguments[0]) : document.body)?.innerText ?? '')", within
+        )
 
     def texts(self, selector: str) -> list[str]:
         return self.script(
-            "return [...document.querySelectorAll(arguments[0])].map(part => test.words(part.textContent))", selector)
+            "return [...document.querySelectorAll(arguments[0])].map(part => test.words(part.textContent))", selector
+        )
 
     @property
     def path(self) -> str:
@@ -108,8 +118,13 @@ class Console:
         """Waits until the block has led to another page. An upload replaces the body, and a filter the address."""
         self.script("document.body.addressBefore = location.href")
         yield
-        self.wait("the next page is shown", lambda: self.script(
-            "return document.readyState === 'complete' && document.body.addressBefore !== location.href"), 2 * TIMEOUT)
+        self.wait(
+            "the next page is shown",
+            lambda: self.script(
+                "return document.readyState === 'complete' && document.body.addressBefore !== location.href"
+            ),
+            2 * TIMEOUT,
+        )
 
     # Acting
 
@@ -118,6 +133,7 @@ class Console:
 
     def press(self, label: str, within: str = ""):
         """Clicks a control that stays on the page."""
+
         def click():
             found = self.script("return test.controls(...arguments)", label, within)
             return found and (found[0].click() or True)
@@ -132,7 +148,8 @@ class Console:
 
     def field(self, label: str, within: str = ""):
         return self.wait(
-            f'there is a field "{label}"', lambda: self.script("return test.field(...arguments)", label, within))
+            f'there is a field "{label}"', lambda: self.script("return test.field(...arguments)", label, within)
+        )
 
     def fill(self, values: dict, within: str = ""):
         """Sets fields by their labels: to a text, the text of an option, a file, or whether they are checked."""

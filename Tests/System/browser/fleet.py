@@ -10,7 +10,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlencode
 
@@ -25,14 +25,23 @@ PROJECT = "retail"
 API = "/apis/corbel.dev/v1alpha1"
 # A shop in each state. The tests need no more.
 SHOPS = {
-    "aachen": "healthy", "bremen": "pending", "dresden": "rolling", "erfurt": "degraded", "kiel": "unreachable",
+    "aachen": "healthy",
+    "bremen": "pending",
+    "dresden": "rolling",
+    "erfurt": "degraded",
+    "kiel": "unreachable",
     "mainz": "failing",
 }
 MORE_SHOPS = {
     **dict.fromkeys(
         "augsburg bamberg basel bern bielefeld bochum bonn celle chemnitz coburg darmstadt essen freiburg fulda gera "
-        "graz halle jena kassel leipzig linz passau potsdam rostock trier ulm".split(), "healthy"),
-    "hagen": "pending", "weimar": "pending", "siegen": "degraded", "worms": "rolling",
+        "graz halle jena kassel leipzig linz passau potsdam rostock trier ulm".split(),
+        "healthy",
+    ),
+    "hagen": "pending",
+    "weimar": "pending",
+    "siegen": "degraded",
+    "worms": "rolling",
 }
 FREE_HOSTS = ["depot-1", "depot-2", "depot-3", "depot-4"]
 FINDINGS = {
@@ -45,7 +54,7 @@ STEPS = {"Downloading": 0, "Writing": 70, "Prepared": 115, "Rebooting": 165, "Va
 
 
 def ago(seconds: float) -> str:
-    return (datetime.now(timezone.utc) - timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return (datetime.now(UTC) - timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 class Hub(conformance.Hub):
@@ -71,7 +80,8 @@ class Hub(conformance.Hub):
         # A patch can conflict with the writes of the hub's controllers.
         for _ in range(10):
             response, text = self.send(
-                method, path, None if body is None else json.dumps(body), [("content-type", media), *headers])
+                method, path, None if body is None else json.dumps(body), [("content-type", media), *headers]
+            )
             if response.status not in (409, 429):
                 break
             time.sleep(0.1)
@@ -80,8 +90,9 @@ class Hub(conformance.Hub):
 
     def post_form(self, path: str, **fields) -> http.client.HTTPResponse:
         response, text = self.send(
-            "POST", path, urlencode(fields), [("content-type", "application/x-www-form-urlencoded")])
-        assert response.status < 400, f"POST {path}: {text[text.find('<main'):]}"
+            "POST", path, urlencode(fields), [("content-type", "application/x-www-form-urlencoded")]
+        )
+        assert response.status < 400, f"POST {path}: {text[text.find('<main') :]}"
         return response
 
     def set_password(self) -> str:
@@ -94,7 +105,9 @@ class Hub(conformance.Hub):
         plural = item["kind"].lower().replace("registry", "registrie") + "s"
         return self.call("POST", f"{API}/namespaces/{project}/{plural}", item)
 
-    def add_project(self, name: str, items: list[dict] = []):
+    def add_project(self, name: str, items: list[dict] = None):
+        if items is None:
+            items = []
         self.call("POST", "/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
         for item in items:
             self.create(name, item)
@@ -107,24 +120,44 @@ class Hub(conformance.Hub):
         project, name, uid = (host["metadata"][key] for key in ["namespace", "name", "uid"])
         booted = slots[slots["booted"].lower()]
         status = {
-            "address": address, "agentVersion": "0.1.0", "bootID": uid, "slots": slots,
+            "address": address,
+            "agentVersion": "0.1.0",
+            "bootID": uid,
+            "slots": slots,
             "os": {"slot": slots["booted"], "version": booted["version"], "digest": booted["digest"]},
             "inventory": {"processors": 8, "memoryBytes": 32 << 30, "slotBytes": 8 << 30, "imageRoomBytes": 80 << 30},
-            "publicKeyDigest": digest(uid).removeprefix("sha256:")}
+            "publicKeyDigest": digest(uid).removeprefix("sha256:"),
+        }
         if not is_reachable:
-            status["conditions"] = [{
-                "type": "Reachable", "status": "False", "reason": "HeartbeatMissed", "message": "no heartbeat",
-                "lastTransitionTime": ago(47 * 60)}]
+            status["conditions"] = [
+                {
+                    "type": "Reachable",
+                    "status": "False",
+                    "reason": "HeartbeatMissed",
+                    "message": "no heartbeat",
+                    "lastTransitionTime": ago(47 * 60),
+                }
+            ]
         self.call("PATCH", f"{API}/namespaces/{project}/edgehosts/{name}/status", {"status": status})
         if is_reachable:
-            self.call("POST", "/registration/v1alpha1/heartbeat", {}, [
-                ("impersonate-user", f"corbel:host:{project}:{name}"), ("impersonate-group", "corbel:hosts"),
-                ("impersonate-group", f"corbel:host-uid:{uid}")])
+            self.call(
+                "POST",
+                "/registration/v1alpha1/heartbeat",
+                {},
+                [
+                    ("impersonate-user", f"corbel:host:{project}:{name}"),
+                    ("impersonate-group", "corbel:hosts"),
+                    ("impersonate-group", f"corbel:host-uid:{uid}"),
+                ],
+            )
 
 
 def slots_of(first: str, second: str | None = None, booted: str = "A") -> dict:
-    contents = {slot: {"version": version, "digest": digest(version), "state": "Complete"}
-                for slot, version in [("a", first), ("b", second)] if version}
+    contents = {
+        slot: {"version": version, "digest": digest(version), "state": "Complete"}
+        for slot, version in [("a", first), ("b", second)]
+        if version
+    }
     return {"booted": booted, "committed": booted, **contents}
 
 
@@ -144,20 +177,36 @@ class Shop:
         region = ["north", "east", "south", "west"][self.number % 4]
         for index, host in enumerate(self.hosts):
             self.hub.add_host(
-                self.project, host, f"10.{self.number}.0.{11 + index}", self.slots(index), self.state != "unreachable",
-                region=region, shop=self.name)
+                self.project,
+                host,
+                f"10.{self.number}.0.{11 + index}",
+                self.slots(index),
+                self.state != "unreachable",
+                region=region,
+                shop=self.name,
+            )
         # It is paused until its status says that it has pivoted, or the hub would provision it.
-        self.hub.create(self.project, manifest("EdgeCluster", self.name, {
-            "paused": True, "profiles": self.profiles(self.version, "3.1.0"),
-            "variables": {"storeNumber": str(1000 + 7 * self.number)},
-            "network": {"controlPlaneEndpoint": {"host": f"10.{self.number}.0.10"}},
-            "pools": [{"name": "control-plane", "role": "control-plane", "hosts": self.hosts}],
-        }, labels={"region": region}))
+        self.hub.create(
+            self.project,
+            manifest(
+                "EdgeCluster",
+                self.name,
+                {
+                    "paused": True,
+                    "profiles": self.profiles(self.version, "3.1.0"),
+                    "variables": {"storeNumber": str(1000 + 7 * self.number)},
+                    "network": {"controlPlaneEndpoint": {"host": f"10.{self.number}.0.10"}},
+                    "pools": [{"name": "control-plane", "role": "control-plane", "hosts": self.hosts}],
+                },
+                labels={"region": region},
+            ),
+        )
         self.report(**self.membership(), **self.health())
         self.hub.call("PATCH", self.path, {"spec": {"paused": False}})
         cluster = self.awaited(self.path, "status", "latestRevision")
-        self.report(currentRevision=cluster["status"]["latestRevision"],
-                    membersGeneration=cluster["metadata"]["generation"])
+        self.report(
+            currentRevision=cluster["status"]["latestRevision"], membersGeneration=cluster["metadata"]["generation"]
+        )
         if self.state in ("pending", "rolling"):
             self.hub.call("PATCH", self.path, {"spec": {"profiles": self.profiles("2.5.0", "3.2.0")}})
             self.update = self.awaited(self.path, "status", "openUpdates")["status"]["openUpdates"][0]
@@ -187,42 +236,83 @@ class Shop:
         return slots_of("12.9.0", SYSTEM[self.version], "B")
 
     def membership(self) -> dict:
-        members = [{
-            "name": host, "ready": True, "slots": self.slots(index), "datastore": "Voter",
-            "resources": {"cpu": 10 * (1 + (self.number + index) % 4), "memory": 40 + 10 * (index % 2),
-                          "disk": 90 if self.state == "degraded" and index == 2 else 30},
-        } for index, host in enumerate(self.hosts)]
+        members = [
+            {
+                "name": host,
+                "ready": True,
+                "slots": self.slots(index),
+                "datastore": "Voter",
+                "resources": {
+                    "cpu": 10 * (1 + (self.number + index) % 4),
+                    "memory": 40 + 10 * (index % 2),
+                    "disk": 90 if self.state == "degraded" and index == 2 else 30,
+                },
+            }
+            for index, host in enumerate(self.hosts)
+        ]
         layers = ["network", "storage", "ingress", "till", "prometheus"]
         return {
-            "phase": "Running", "owner": "Site", "epoch": 2, "pivot": {"step": "Deleted", "epoch": 2, "digest": "none"},
-            "members": self.hosts, "controlPlaneMembers": self.hosts, "datastoreLeader": self.hosts[0], "hosts": 3,
-            "readyHosts": 3, "memberDetails": members, "kubernetesVersion": "v" + KUBERNETES[self.version],
-            "layers": [{"name": name, "ready": self.state != "failing" or name != "till"} for name in layers]}
+            "phase": "Running",
+            "owner": "Site",
+            "epoch": 2,
+            "pivot": {"step": "Deleted", "epoch": 2, "digest": "none"},
+            "members": self.hosts,
+            "controlPlaneMembers": self.hosts,
+            "datastoreLeader": self.hosts[0],
+            "hosts": 3,
+            "readyHosts": 3,
+            "memberDetails": members,
+            "kubernetesVersion": "v" + KUBERNETES[self.version],
+            "layers": [{"name": name, "ready": self.state != "failing" or name != "till"} for name in layers],
+        }
 
     def health(self, state: str = "", message: str = "") -> dict:
         level, reason, failing, text = FINDINGS.get(state or self.state, ("Green", "", "", ""))
         findings = [{"level": level, "reason": reason, "message": message or text.format(self.name)}] * bool(reason)
-        checks = [{"name": name, "level": level, "since": ago(1500)} if name == failing
-                  else {"name": name, "level": "Green", "since": ago(86400 * (3 + len(name) % 7))} for name in CHECKS]
+        checks = [
+            {"name": name, "level": level, "since": ago(1500)}
+            if name == failing
+            else {"name": name, "level": "Green", "since": ago(86400 * (3 + len(name) % 7))}
+            for name in CHECKS
+        ]
         return {"health": {"level": level, "reasons": findings}, "healthChecks": checks}
 
     def roll_out(self):
-        """Approves the update, and reports that one host is done, one validates its new OS image, and one is prepared."""
+        """Approves the update, and reports that one host is done, one validates its OS image, and one is prepared."""
         path, elapsed = f"{self.objects}/clusterupdates/{self.update}", 450
         self.awaited(path, "spec", "forecast")
         approval = {"approved": True, "revision": self.update, "skipRehearsal": True}
         self.hub.call("PATCH", path, {"spec": {"approval": approval}})
         hosts = []
         for host, phase, count, delay in [(1, "Done", 6, 0), (2, "Applying", 5, 175), (0, "Prepared", 3, 0)]:
-            times = [(step, ago(elapsed - second - (delay if second > 115 else 4 * host)))
-                     for step, second in list(STEPS.items())[:count]]
-            hosts.append({
-                "name": self.hosts[host], "phase": phase, "since": times[-1][1], "task": times[-1][0],
-                "phases": [{"phase": step, "since": since} for step, since in times],
-                **({"startedAt": ago(elapsed - 125 - delay)} if count > 3 else {}),
-                **({"completedAt": times[-1][1]} if phase == "Done" else {})})
-        self.hub.call("PATCH", f"{path}/status", {"status": {
-            "phase": "Progressing", "startedAt": ago(elapsed), "updatedHosts": 1, "totalHosts": 3, "hosts": hosts}})
+            times = [
+                (step, ago(elapsed - second - (delay if second > 115 else 4 * host)))
+                for step, second in list(STEPS.items())[:count]
+            ]
+            hosts.append(
+                {
+                    "name": self.hosts[host],
+                    "phase": phase,
+                    "since": times[-1][1],
+                    "task": times[-1][0],
+                    "phases": [{"phase": step, "since": since} for step, since in times],
+                    **({"startedAt": ago(elapsed - 125 - delay)} if count > 3 else {}),
+                    **({"completedAt": times[-1][1]} if phase == "Done" else {}),
+                }
+            )
+        self.hub.call(
+            "PATCH",
+            f"{path}/status",
+            {
+                "status": {
+                    "phase": "Progressing",
+                    "startedAt": ago(elapsed),
+                    "updatedHosts": 1,
+                    "totalHosts": 3,
+                    "hosts": hosts,
+                }
+            },
+        )
 
 
 class Fleet(Hub):
@@ -236,8 +326,10 @@ class Fleet(Hub):
             list(pool.map(Shop.open, self.shops.values()))
         for number, name in enumerate(FREE_HOSTS):
             self.add_host(PROJECT, name, f"10.200.0.{11 + number}", shelf="depot")
-        self.create(PROJECT, manifest(
-            "EdgeHost", "host-5cg4417kqm", {"signingRequestDigest": digest("new").removeprefix("sha256:")}))
+        self.create(
+            PROJECT,
+            manifest("EdgeHost", "host-5cg4417kqm", {"signingRequestDigest": digest("new").removeprefix("sha256:")}),
+        )
         self.create(PROJECT, manifest("PackRegistry", "vendor", {"url": "https://charts.example.com"}))
         self.create("corbel-system", manifest("User", "ada", {"displayName": "Ada Brandt"}))
         # Before her API key exists, which a new password would revoke.

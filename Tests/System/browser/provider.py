@@ -20,8 +20,22 @@ class Provider:
     def __init__(self, directory):
         self.certificate, self.key = directory / "provider.pem", directory / "provider.key"
         self._openssl(
-            "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", self.key, "-out", self.certificate,
-            "-days", "2", "-subj", "/CN=provider", "-addext", "subjectAltName=DNS:localhost")
+            "req",
+            "-x509",
+            "-newkey",
+            "rsa:2048",
+            "-nodes",
+            "-keyout",
+            self.key,
+            "-out",
+            self.certificate,
+            "-days",
+            "2",
+            "-subj",
+            "/CN=provider",
+            "-addext",
+            "subjectAltName=DNS:localhost",
+        )
         provider = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -47,8 +61,7 @@ class Provider:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.certificate, self.key)
         # Handshake in the connection's thread, so that an idle connection does not block the others.
-        self._server.socket = context.wrap_socket(
-            self._server.socket, server_side=True, do_handshake_on_connect=False)
+        self._server.socket = context.wrap_socket(self._server.socket, server_side=True, do_handshake_on_connect=False)
         self.url = f"https://localhost:{self._server.server_port}"
         threading.Thread(target=self._server.serve_forever, daemon=True).start()
 
@@ -67,9 +80,14 @@ class Provider:
             modulus = self._openssl("rsa", "-in", self.key, "-noout", "-modulus").decode().strip().split("=")[1]
             key = {"kty": "RSA", "kid": "one", "n": base64url(bytes.fromhex(modulus)), "e": "AQAB"}
             return "application/json", json.dumps({"keys": [key]})
-        return "application/json", json.dumps({
-            "issuer": self.url, "jwks_uri": self.url + "/keys", "authorization_endpoint": self.url + "/authorize",
-            "token_endpoint": self.url + "/token"})
+        return "application/json", json.dumps(
+            {
+                "issuer": self.url,
+                "jwks_uri": self.url + "/keys",
+                "authorization_endpoint": self.url + "/authorize",
+                "token_endpoint": self.url + "/token",
+            }
+        )
 
     def _token(self, nonce):
         claims = {"iss": self.url, "aud": "corbel", "sub": "ada", "exp": int(time.time()) + 3600, "nonce": nonce}

@@ -81,8 +81,12 @@ def start(outlives_tests: bool) -> subprocess.Popen:
     tie = [] if outlives_tests else ["setpriv", "--pdeathsig", "KILL"]
     with LOG.open("w") as log:
         process = subprocess.Popen(
-            [*tie, sys.executable, "-B", "-m", __name__], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            start_new_session=True)
+            [*tie, sys.executable, "-B", "-m", __name__],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            start_new_session=True,
+        )
     while not is_running():
         assert process.poll() is None, f"the lab has not started:\n{LOG.read_text()}"
         time.sleep(1)

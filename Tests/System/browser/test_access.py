@@ -80,9 +80,15 @@ def test_signing_in_at_the_page_of_an_identity_provider(browser, new_hub, provid
     console.use_cookie(new_hub.start().set_password())
     console.open("/")
     console.click("Settings", "Single sign-on")
-    console.submit({
-        "Issuer URL": provider.url, "Client ID": "corbel", "CA bundle": provider.certificate.read_text(),
-        "User name claim": "sub"}, "Turn on")
+    console.submit(
+        {
+            "Issuer URL": provider.url,
+            "Client ID": "corbel",
+            "CA bundle": provider.certificate.read_text(),
+            "User name claim": "sub",
+        },
+        "Turn on",
+    )
     console.see("Single sign-on is saved")
     console.forget()
     console.open("/hosts")
@@ -132,8 +138,15 @@ def test_a_second_tenant_sees_nothing_of_the_first(console, fleet):
         assert not [secret for secret in secrets if secret in markup], address
     assert {"audit", "settings-users", "registration"} < pages and "system" not in pages
 
-    for address in [f"/?project={PROJECT}", f"/clusters/{PROJECT}/aachen", f"/hosts/{PROJECT}/aachen-1", "/system",
-                    f"/profiles/{PROJECT}/checkout-3.1.0", "/settings/users/ada/edit", "/system/tenants"]:
+    for address in [
+        f"/?project={PROJECT}",
+        f"/clusters/{PROJECT}/aachen",
+        f"/hosts/{PROJECT}/aachen-1",
+        "/system",
+        f"/profiles/{PROJECT}/checkout-3.1.0",
+        "/settings/users/ada/edit",
+        "/system/tenants",
+    ]:
         console.open(address)
         assert console.http_status in (403, 404), address
     console.inspect("not-allowed")

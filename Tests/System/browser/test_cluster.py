@@ -62,14 +62,24 @@ def expect_free(console, host: str):
 def expect_ready(console, *hosts: str):
     """Waits until the console and Kubernetes both have exactly these hosts, and they are ready."""
     open_cluster(console)
-    console.wait(f"the cluster consists of {hosts}", lambda: (
-        console.texts(".host-tile strong") == list(hosts)
-        and f"Hosts ready {len(hosts)} of {len(hosts)}" in console.text()
-        and "Healthy" in console.text("Node heartbeat")), JOINING)
+    console.wait(
+        f"the cluster consists of {hosts}",
+        lambda: (
+            console.texts(".host-tile strong") == list(hosts)
+            and f"Hosts ready {len(hosts)} of {len(hosts)}" in console.text()
+            and "Healthy" in console.text("Node heartbeat")
+        ),
+        JOINING,
+    )
     if KUBECONFIG.exists():
-        console.wait(f"kubectl lists {hosts} as ready", lambda: [
-            line.split()[:2] for line in kubectl("get", "nodes", "--no-headers").splitlines()
-        ] == [[host, "Ready"] for host in hosts], SOON)
+        console.wait(
+            f"kubectl lists {hosts} as ready",
+            lambda: (
+                [line.split()[:2] for line in kubectl("get", "nodes", "--no-headers").splitlines()]
+                == [[host, "Ready"] for host in hosts]
+            ),
+            SOON,
+        )
 
 
 def save_layer(console, layer: str, values: dict, name: str):
@@ -110,7 +120,9 @@ def test_read_its_health(console):
     for check in ["Node heartbeat", "Pod status", "Profile drift", "etcd health"]:
         console.see("Healthy", within=check, seconds=SOON)
     # Each host of the lab reports the load of the whole machine.
-    console.wait("the usage is reported", lambda: re.search("Healthy|Degraded", console.text("Resource utilization")), SOON)
+    console.wait(
+        "the usage is reported", lambda: re.search("Healthy|Degraded", console.text("Resource utilization")), SOON
+    )
     assert "etcd leader" in console.text("host-1") and f"Slot A, booted {FIRST_VERSION}" in console.text("host-1")
 
 
@@ -118,8 +130,13 @@ def test_download_a_kubeconfig_and_use_it(console):
     open_cluster(console, "Download Kubeconfig")
     KUBECONFIG.write_bytes(console.download("Download", f"{CLUSTER}.kubeconfig").read_bytes())
     assert re.search(r"host-1 +Ready", kubectl("get", "nodes"))
-    console.wait("nginx and Prometheus run", lambda: {"web", "monitoring"} <= set(
-        re.findall(r"^(\S+) .* Running", kubectl("get", "pods", "-A"), re.MULTILINE)), SOON)
+    console.wait(
+        "nginx and Prometheus run",
+        lambda: (
+            {"web", "monitoring"} <= set(re.findall(r"^(\S+) .* Running", kubectl("get", "pods", "-A"), re.MULTILINE))
+        ),
+        SOON,
+    )
 
 
 def test_change_a_value_of_the_profile(console):

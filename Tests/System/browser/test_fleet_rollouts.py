@@ -24,8 +24,19 @@ def path_of_update(shop) -> str:
 def declare_safe(shop):
     """Replaces the forecast, which finds that this hub has no images."""
     shop.awaited(path_of_update(shop), "spec", "forecast")
-    shop.hub.call("PATCH", path_of_update(shop), {"spec": {"forecast": {
-        "safe": True, "ending": "Completes", **dict.fromkeys(["findings", "workloads", "faultScenarios"], [])}}})
+    shop.hub.call(
+        "PATCH",
+        path_of_update(shop),
+        {
+            "spec": {
+                "forecast": {
+                    "safe": True,
+                    "ending": "Completes",
+                    **dict.fromkeys(["findings", "workloads", "faultScenarios"], []),
+                }
+            }
+        },
+    )
 
 
 def complete(shop):
@@ -69,11 +80,20 @@ def test_a_fleet_rollout_is_started_paused_and_approved_wave_by_wave(browser, ne
 
 def test_a_quarantine_holds_manual_and_automatic_approvals_until_its_release(browser, new_hub, shops):
     shop = shops[0]
-    new_hub.create(PROJECT, manifest("ImageQuarantine", "bad", {
-        "image": f"corbel/debian@{digest(SYSTEM['2.5.0'])}", "reason": "it does not boot"}))
+    new_hub.create(
+        PROJECT,
+        manifest(
+            "ImageQuarantine",
+            "bad",
+            {"image": f"corbel/debian@{digest(SYSTEM['2.5.0'])}", "reason": "it does not boot"},
+        ),
+    )
     declare_safe(shop)
-    new_hub.call("PATCH", shop.path, {"spec": {
-        "profiles": shop.profiles("latest", "latest"), "update": {"approval": "Automatic"}}})
+    new_hub.call(
+        "PATCH",
+        shop.path,
+        {"spec": {"profiles": shop.profiles("latest", "latest"), "update": {"approval": "Automatic"}}},
+    )
     for words in [["plan", shop.name], ["approve", shop.name, "--yes", "--no-wait"]]:
         assert "is quarantined: it does not boot" in corbel(new_hub, *words)
     browser.open("/rollouts/quarantine")

@@ -26,11 +26,22 @@ def test_a_page_follows_the_hub_and_keeps_the_focus_and_what_was_typed(console, 
 def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(console, fleet):
     # Only the hub itself may plan an update.
     updates = f"{API}/namespaces/default/clusterupdates"
-    fleet.call("POST", updates, manifest("ClusterUpdate", "shop-1-2-b", {
-        "clusterName": "shop", "fromRevision": "shop-1-1-a", "toRevision": "shop-1-2-b",
-        "plan": {"fromRevision": "shop-1-1-a", "impact": "Reboot"},
-        "forecast": {"toRevision": "shop-1-2-b", "refused": {"message": "there is no cluster"}},
-    }), AS_HUB)
+    fleet.call(
+        "POST",
+        updates,
+        manifest(
+            "ClusterUpdate",
+            "shop-1-2-b",
+            {
+                "clusterName": "shop",
+                "fromRevision": "shop-1-1-a",
+                "toRevision": "shop-1-2-b",
+                "plan": {"fromRevision": "shop-1-1-a", "impact": "Reboot"},
+                "forecast": {"toRevision": "shop-1-2-b", "refused": {"message": "there is no cluster"}},
+            },
+        ),
+        AS_HUB,
+    )
     console.open("/updates/default/shop-1-2-b")
     fleet.call("PATCH", f"{updates}/shop-1-2-b", {"spec": {"plan": {"impact": "Repave"}}}, AS_HUB)
     console.see("This has changed since you opened it")

@@ -27,16 +27,26 @@ def test_the_wizard_creates_a_cluster_of_virtual_machines(browser, new_hub, webh
     hub.options = ["--tls-san", "hub.example", "--allow-network", f"{ADDRESS}/32"]
     hub.start()
     hub.add_project("cloud", catalogue.kiosk(f"registry.example/system:1@{catalogue.digest('1')}"))
-    hub.call("POST", "/api/v1/namespaces/cloud/secrets", {
-        "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "webhook"}, "stringData": webhook.credentials})
+    hub.call(
+        "POST",
+        "/api/v1/namespaces/cloud/secrets",
+        {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "webhook"}, "stringData": webhook.credentials},
+    )
 
     console.open("/clusters/new?project=cloud")
     console.fill({"Name": "ulm", "Profile": "kiosk 1.0.0", "Machines": "Webhook"})
     console.inspect("wizard-provider")
     console.click("Next", "Next")
-    console.fill({
-        "Endpoint": webhook.infrastructure["endpoint"], "Credentials": "webhook", "Image": "system",
-        "Network": "typo", "Workers": "1", "Autoscale workers up to": "4"})
+    console.fill(
+        {
+            "Endpoint": webhook.infrastructure["endpoint"],
+            "Credentials": "webhook",
+            "Image": "system",
+            "Network": "typo",
+            "Workers": "1",
+            "Autoscale workers up to": "4",
+        }
+    )
     console.inspect("wizard-machines")
     console.click("Next")
     console.submit({"Virtual IP or DNS name": "10.200.0.10"}, "Show the plan")

@@ -61,8 +61,12 @@ def test_the_checks_find_what_they_look_for(console):
         document.querySelector("main").append(heading, field)
         return test.problems()""")
     assert [problem[:22] for problem in problems] == [
-        "main > h1 has a contra", "it scrolls sideways by", "it has 2 h1 elements", "the field bad has no l",
-        "it has taken text for "]
+        "main > h1 has a contra",
+        "it scrolls sideways by",
+        "it has 2 h1 elements",
+        "the field bad has no l",
+        "it has taken text for ",
+    ]
 
 
 def check(console, what: str) -> bool:
@@ -125,9 +129,20 @@ def test_hostile_text_in_objects_and_reports_stays_text(console, fleet):
     fleet.call("PATCH", f"{shop.objects}/edgehosts/shop-1/status", {"status": {"agentVersion": HOSTILE}})
 
     cluster, profile = "/clusters/hostile/shop", "/profiles/hostile/checkout-3.1.0"
-    for address in ["/?project=hostile", cluster, f"{cluster}/variables", f"{cluster}/variables/edit",
-                    f"{cluster}/layers/edit", "/hosts/hostile/shop-1", "/profiles", f"{profile}?layer=ingress",
-                    f"{profile}/edit?open=layer-0", f"{profile}/edit?open=catalogue", "/packs", "/packs/hostile/till"]:
+    for address in [
+        "/?project=hostile",
+        cluster,
+        f"{cluster}/variables",
+        f"{cluster}/variables/edit",
+        f"{cluster}/layers/edit",
+        "/hosts/hostile/shop-1",
+        "/profiles",
+        f"{profile}?layer=ingress",
+        f"{profile}/edit?open=layer-0",
+        f"{profile}/edit?open=catalogue",
+        "/packs",
+        "/packs/hostile/till",
+    ]:
         console.open(address)
         assert check(console, address), f"{address} shows the text"
 
@@ -135,4 +150,6 @@ def test_hostile_text_in_objects_and_reports_stays_text(console, fleet):
 def test_the_documentation_can_be_searched_at_the_hub(console):
     console.click("Documentation")
     console.driver.find_element("name", "query").send_keys("maintenance window")
-    console.wait("a guide is found", lambda: any("Update a cluster" in text for text in console.texts(".md-search-result")))
+    console.wait(
+        "a guide is found", lambda: any("Update a cluster" in text for text in console.texts(".md-search-result"))
+    )

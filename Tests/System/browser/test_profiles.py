@@ -52,12 +52,28 @@ def test_a_draft_outlives_a_visit_to_another_page(console):
 
 
 def test_a_template_leaves_only_the_name_the_variables_and_the_hosts_open(console, fleet):
-    fleet.create(PROJECT, {
-        "apiVersion": "corbel.dev/v1alpha1", "kind": "ClusterTemplate", "metadata": {"name": "small-shop"},
-        "spec": {"description": "Three servers.", "cluster": {
-            "profiles": [{"name": "shop-platform", "version": "2.5.0"}, {"name": "checkout", "version": "3.2.0"}],
-            "backup": {"drillIntervalMinutes": 600},
-            "pools": [{"name": "servers", "role": "control-plane", "replicas": 3}, {"name": "tills", "role": "worker"}]}}})
+    fleet.create(
+        PROJECT,
+        {
+            "apiVersion": "corbel.dev/v1alpha1",
+            "kind": "ClusterTemplate",
+            "metadata": {"name": "small-shop"},
+            "spec": {
+                "description": "Three servers.",
+                "cluster": {
+                    "profiles": [
+                        {"name": "shop-platform", "version": "2.5.0"},
+                        {"name": "checkout", "version": "3.2.0"},
+                    ],
+                    "backup": {"drillIntervalMinutes": 600},
+                    "pools": [
+                        {"name": "servers", "role": "control-plane", "replicas": 3},
+                        {"name": "tills", "role": "worker"},
+                    ],
+                },
+            },
+        },
+    )
     console.click("Create cluster")
     console.inspect("wizard-templates")
     console.click("small-shop")

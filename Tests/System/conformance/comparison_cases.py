@@ -55,12 +55,22 @@ def _token(**spec) -> dict:
 CONFIG_MAP = Kind("v1", "ConfigMap", "configmaps", {"data": {"a": "1"}}, {"data": {"a": "2"}}, {"data": {"a": 1}})
 SECRET = Kind("v1", "Secret", "secrets", {"data": {"a": "MQ=="}}, {"data": {"a": "Mg=="}}, {"data": {"a": 1}})
 LEASE = Kind(
-    "coordination.k8s.io/v1", "Lease", "leases",
-    {"spec": {"holderIdentity": "a"}}, {"spec": {"holderIdentity": "b"}}, {"spec": {"holderIdentity": 1}})
+    "coordination.k8s.io/v1",
+    "Lease",
+    "leases",
+    {"spec": {"holderIdentity": "a"}},
+    {"spec": {"holderIdentity": "b"}},
+    {"spec": {"holderIdentity": 1}},
+)
 ROLE = Kind(RBAC, "Role", "roles", _rules("get"), _rules("list"), {"rules": 1})
 TOKEN = Kind(
-    "corbel.dev/v1alpha1", "RegistrationToken", "registrationtokens",
-    _token(maxUses=1), _token(maxUses=2), _token(maxUses="many"))
+    "corbel.dev/v1alpha1",
+    "RegistrationToken",
+    "registrationtokens",
+    _token(maxUses=1),
+    _token(maxUses=2),
+    _token(maxUses="many"),
+)
 KINDS = [CONFIG_MAP, SECRET, LEASE, ROLE, TOKEN]
 
 CASES: dict[str, Callable[[Transcript], None]] = {}
@@ -385,11 +395,22 @@ def events(api: Transcript):
     api.send("select", "GET", core, fieldSelector="involvedObject.name=a,reason=Test")
     api.send("table", "GET", core, accept=TABLE)
     api.send("get from events.k8s.io", "GET", f"{newer}/a")
-    api.send("create in events.k8s.io", "POST", newer, {
-        "metadata": {"name": "b"}, "regarding": subject, "reason": "Test", "note": "n", "type": "Normal",
-        "action": "Test", "eventTime": "2001-01-01T00:00:00.000000Z", "reportingController": "example.com/test",
-        "reportingInstance": "one",
-    })
+    api.send(
+        "create in events.k8s.io",
+        "POST",
+        newer,
+        {
+            "metadata": {"name": "b"},
+            "regarding": subject,
+            "reason": "Test",
+            "note": "n",
+            "type": "Normal",
+            "action": "Test",
+            "eventTime": "2001-01-01T00:00:00.000000Z",
+            "reportingController": "example.com/test",
+            "reportingInstance": "one",
+        },
+    )
     api.send("delete collection", "DELETE", core)
 
 
@@ -443,7 +464,9 @@ def _by_name(resources: list[dict], key: str, plurals: list[str]) -> dict:
     """Neither the order of resources nor that of their verbs has a meaning."""
     return {
         resource[key]: resource | {"verbs": sorted(resource["verbs"])}
-        for resource in resources if resource[key].partition("/")[0] in plurals}
+        for resource in resources
+        if resource[key].partition("/")[0] in plurals
+    }
 
 
 @case
@@ -464,7 +487,10 @@ def aggregated_discovery(api: Transcript):
     lists = [api.server.send("GET", path, accept=accept).json() for path in ["/api", "/apis"]]
     versions = {
         f"{group['metadata'].get('name', '')}/{version['version']}".lstrip("/"): version
-        for groups in lists for group in groups["items"] for version in group["versions"]}
+        for groups in lists
+        for group in groups["items"]
+        for version in group["versions"]
+    }
     for api_version, plurals in RESOURCES.items():
         found = versions[api_version]
         api.record(api_version, found | {"resources": _by_name(found["resources"], "resource", plurals)})

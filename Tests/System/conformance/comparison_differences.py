@@ -42,6 +42,7 @@ def is_about_input(found: Difference) -> bool:
 
 def has_same_causes(found: Difference) -> bool:
     """Kubernetes repeats some causes, and adds one without a field if it has skipped validation rules."""
+
     def causes(listed: list[dict]) -> set:
         return {(cause["field"].partition("[")[0], cause["reason"]) for cause in listed if cause["field"] != "<nil>"}
 

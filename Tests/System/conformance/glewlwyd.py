@@ -40,12 +40,32 @@ class Glewlwyd:
         self.ca, self._key = directory / "provider.pem", directory / "provider.key"
 
     def __enter__(self) -> "Glewlwyd":
-        subprocess.run([
-            "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=provider", "-addext",
-            "subjectAltName=IP:127.0.0.1", "-out", self.ca, "-keyout", self._key], check=True, capture_output=True)
+        subprocess.run(
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-subj",
+                "/CN=provider",
+                "-addext",
+                "subjectAltName=IP:127.0.0.1",
+                "-out",
+                self.ca,
+                "-keyout",
+                self._key,
+            ],
+            check=True,
+            capture_output=True,
+        )
         self._process = subprocess.Popen(
             [self._package / "usr/bin/glewlwyd", f"--config-file={self._configure()}"],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         try:
             started = threading.Event()
             threading.Thread(target=self._read, args=[started], daemon=True).start()
@@ -62,14 +82,34 @@ class Glewlwyd:
         self._process.wait()
 
     def add_user(self, name: str, groups: list[str]):
-        self._send("POST", "user/", {
-            "username": name, "password": PASSWORD, "email": f"{name}@example.com", "scope": ["openid", "g_profile"],
-            "groups": groups, "enabled": True})
+        self._send(
+            "POST",
+            "user/",
+            {
+                "username": name,
+                "password": PASSWORD,
+                "email": f"{name}@example.com",
+                "scope": ["openid", "g_profile"],
+                "groups": groups,
+                "enabled": True,
+            },
+        )
 
     def add_client(self, name: str, secret: str, redirect: str):
-        self._send("POST", "client/", {
-            "client_id": name, "confidential": True, "password": secret, "redirect_uri": [redirect], "scope": [],
-            "authorization_type": ["code"], "token_endpoint_auth_method": ["client_secret_basic"], "enabled": True})
+        self._send(
+            "POST",
+            "client/",
+            {
+                "client_id": name,
+                "confidential": True,
+                "password": secret,
+                "redirect_uri": [redirect],
+                "scope": [],
+                "authorization_type": ["code"],
+                "token_endpoint_auth_method": ["client_secret_basic"],
+                "enabled": True,
+            },
+        )
 
     def authorize(self, user: str, client: str, address: str) -> str:
         """Signs in and consents with the requests of the provider's own page, and returns where that leads."""
@@ -83,13 +123,27 @@ class Glewlwyd:
         database = self._directory / "provider.sqlite"
         with closing(sqlite3.connect(database)) as connection:
             connection.executescript(
-                (self._package / "usr/share/dbconfig-common/data/glewlwyd/install/sqlite3").read_text())
-        modules = {"user": "user", "user_middleware": "user_middleware", "client": "client",
-                   "user_auth_scheme": "scheme", "plugin": "plugin"}
+                (self._package / "usr/share/dbconfig-common/data/glewlwyd/install/sqlite3").read_text()
+            )
+        modules = {
+            "user": "user",
+            "user_middleware": "user_middleware",
+            "client": "client",
+            "user_auth_scheme": "scheme",
+            "plugin": "plugin",
+        }
         settings = {
-            "port": self._port, "bind_address": "127.0.0.1", "external_url": self._url, "api_prefix": "api",
-            "login_url": "login.html", "log_mode": "console", "log_level": "INFO", "admin_scope": "g_admin",
-            "profile_scope": "g_profile", "use_secure_connection": True, "secure_connection_key_file": str(self._key),
+            "port": self._port,
+            "bind_address": "127.0.0.1",
+            "external_url": self._url,
+            "api_prefix": "api",
+            "login_url": "login.html",
+            "log_mode": "console",
+            "log_level": "INFO",
+            "admin_scope": "g_admin",
+            "profile_scope": "g_profile",
+            "use_secure_connection": True,
+            "secure_connection_key_file": str(self._key),
             "secure_connection_pem_file": str(self.ca),
             **{f"{kind}_module_path": f"{self._package}/usr/lib/glewlwyd/{folder}" for kind, folder in modules.items()},
         }
@@ -103,12 +157,33 @@ class Glewlwyd:
         users["parameters"]["data-format"]["groups"] = {"multiple": True, "read": True, "write": True}
         self._send("PUT", "mod/user/database", users)
         self._send("PUT", "mod/user/database/reset")
-        self._send("POST", "mod/plugin/", {"module": "oidc", "name": "oidc", "display_name": "OIDC", "parameters": {
-            "iss": self.issuer, "jwt-type": "rsa", "jwt-key-size": "256", "key": self._key.read_text(),
-            "cert": self.ca.read_text(), "jwks-show": True, "access-token-duration": 3600, "code-duration": 600,
-            "refresh-token-duration": 3600, "auth-type-code-enabled": True, "auth-type-id-token-enabled": True,
-            "pkce-allowed": True, "pkce-required": True, "email-claim": "mandatory", "allowed-scope": ["openid"],
-            "claims": [{"name": "groups", "user-property": "groups", "type": "string", "mandatory": True}]}})
+        self._send(
+            "POST",
+            "mod/plugin/",
+            {
+                "module": "oidc",
+                "name": "oidc",
+                "display_name": "OIDC",
+                "parameters": {
+                    "iss": self.issuer,
+                    "jwt-type": "rsa",
+                    "jwt-key-size": "256",
+                    "key": self._key.read_text(),
+                    "cert": self.ca.read_text(),
+                    "jwks-show": True,
+                    "access-token-duration": 3600,
+                    "code-duration": 600,
+                    "refresh-token-duration": 3600,
+                    "auth-type-code-enabled": True,
+                    "auth-type-id-token-enabled": True,
+                    "pkce-allowed": True,
+                    "pkce-required": True,
+                    "email-claim": "mandatory",
+                    "allowed-scope": ["openid"],
+                    "claims": [{"name": "groups", "user-property": "groups", "type": "string", "mandatory": True}],
+                },
+            },
+        )
 
     def _session(self, user: str) -> requests.Session:
         session = browser(self.ca)

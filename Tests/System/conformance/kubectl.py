@@ -64,7 +64,8 @@ class Kubectl:
     def _run(self, status, arguments, stdin) -> subprocess.CompletedProcess:
         command = self._command(arguments)
         result = subprocess.run(
-            command, input=text(stdin), env=self._environment, capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+            command, input=text(stdin), env=self._environment, capture_output=True, text=True, timeout=TIMEOUT_SECONDS
+        )
         details = f"{' '.join(command)}\nexit {result.returncode}, not {status}\n{result.stdout}{result.stderr}"
         assert result.returncode == status, details
         return result
@@ -75,8 +76,13 @@ class RunningKubectl:
 
     def __init__(self, command, environment):
         self._process = subprocess.Popen(
-            command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            text=True)
+            command,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         self._lines = queue.SimpleQueue()
         threading.Thread(target=self._read, daemon=True).start()
 

@@ -16,9 +16,13 @@ def machine_deployment(name: str, replicas: int) -> dict:
     reference = {"apiGroup": "infrastructure.cluster.x-k8s.io", "kind": "HostMachineTemplate", "name": name}
     machine = {"clusterName": "nowhere", "bootstrap": {"dataSecretName": "none"}, "infrastructureRef": reference}
     return {
-        "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "MachineDeployment", "metadata": {"name": name},
+        "apiVersion": "cluster.x-k8s.io/v1beta2",
+        "kind": "MachineDeployment",
+        "metadata": {"name": name},
         "spec": {
-            "clusterName": "nowhere", "replicas": replicas, "selector": {"matchLabels": labels},
+            "clusterName": "nowhere",
+            "replicas": replicas,
+            "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": machine},
         },
     }
@@ -26,14 +30,15 @@ def machine_deployment(name: str, replicas: int) -> dict:
 
 def role(name: str, verbs: list, resources: list, group: str = "", **limits) -> dict:
     rule = {"apiGroups": [group], "resources": resources, "verbs": verbs} | limits
-    return {
-        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": name}, "rules": [rule]}
+    return {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": name}, "rules": [rule]}
 
 
 def binding(name: str, role: str, user: str) -> dict:
     group = "rbac.authorization.k8s.io"
     return {
-        "apiVersion": f"{group}/v1", "kind": "RoleBinding", "metadata": {"name": name},
+        "apiVersion": f"{group}/v1",
+        "kind": "RoleBinding",
+        "metadata": {"name": name},
         "roleRef": {"apiGroup": group, "kind": "Role", "name": role},
         "subjects": [{"apiGroup": group, "kind": "User", "name": user}],
     }

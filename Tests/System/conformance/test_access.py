@@ -14,7 +14,8 @@ def denial(kubectl, verb: str, kind: str, name: str = "", group: str = "") -> st
     who = f'{resource} "{name}"' if name else resource
     return (
         f'Error from server (Forbidden): {who} is forbidden: User "ada" cannot {verb} resource "{kind}" in API group '
-        f'"{group}" in the namespace "{kubectl.namespace}"\n')
+        f'"{group}" in the namespace "{kubectl.namespace}"\n'
+    )
 
 
 def test_without_a_role(kubectl):
@@ -52,8 +53,11 @@ def test_cluster_roles(kubectl):
 def test_one_object_by_name(kubectl):
     """A role for one name allows a user to watch that object: clients list and watch it by its name."""
     kubectl.apply(
-        role("one", ["get", "list", "watch"], ["configmaps"], resourceNames=["mine"]), binding("ada", "one", "ada"),
-        config_map("mine", {}), config_map("other", {}))
+        role("one", ["get", "list", "watch"], ["configmaps"], resourceNames=["mine"]),
+        binding("ada", "one", "ada"),
+        config_map("mine", {}),
+        config_map("other", {}),
+    )
     ada = kubectl.acting_as("ada")
     assert ada("get", "configmap", "mine", "-o", "name") == "configmap/mine\n"
     assert ada.fails("get", "configmaps") == denial(kubectl, "list", "configmaps")
@@ -67,11 +71,13 @@ def test_one_object_by_name(kubectl):
 def test_users_cannot_grant_more_than_they_have(kubectl):
     kubectl.apply(
         role("giver", ["create", "get", "patch"], ["roles", "rolebindings"], "rbac.authorization.k8s.io"),
-        binding("ada", "giver", "ada"), role("secrets", ["get"], ["secrets"]))
+        binding("ada", "giver", "ada"),
+        role("secrets", ["get"], ["secrets"]),
+    )
     ada = kubectl.acting_as("ada")
     error = ada.fails("create", "role", "more", "--verb=get", "--resource=secrets")
     assert "is attempting to grant RBAC permissions not currently held" in error
-    assert "{APIGroups:[\"\"], Resources:[\"secrets\"], Verbs:[\"get\"]}" in error
+    assert '{APIGroups:[""], Resources:["secrets"], Verbs:["get"]}' in error
     assert "not currently held" in ada.fails("create", "rolebinding", "more", "--role=secrets", "--user=ada")
     ada("create", "role", "same", "--verb=create", "--resource=roles.rbac.authorization.k8s.io")
 
@@ -104,15 +110,36 @@ def test_reconciled_roles(kubectl):
 
 def test_certificates_are_approved_and_denied(kubectl, tmp_path):
     subprocess.run(
-        ["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=ada", "-keyout", tmp_path / "key",
-         "-out", tmp_path / "request"], check=True, capture_output=True)
+        [
+            "openssl",
+            "req",
+            "-newkey",
+            "rsa:2048",
+            "-nodes",
+            "-subj",
+            "/CN=ada",
+            "-keyout",
+            tmp_path / "key",
+            "-out",
+            tmp_path / "request",
+        ],
+        check=True,
+        capture_output=True,
+    )
     request = base64.b64encode((tmp_path / "request").read_bytes()).decode()
     for verb, outcome in [("approve", "Approved"), ("deny", "Denied")]:
         name = f"{kubectl.namespace}-{verb}"
-        kubectl("create", "-f", "-", stdin={
-            "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest", "metadata": {"name": name},
-            "spec": {"request": request, "signerName": "example.com/nobody", "usages": ["client auth"]},
-        })
+        kubectl(
+            "create",
+            "-f",
+            "-",
+            stdin={
+                "apiVersion": "certificates.k8s.io/v1",
+                "kind": "CertificateSigningRequest",
+                "metadata": {"name": name},
+                "spec": {"request": request, "signerName": "example.com/nobody", "usages": ["client auth"]},
+            },
+        )
         kubectl("certificate", verb, name)
         assert kubectl("get", "csr", name, "-o", "jsonpath={.status.conditions[*].type}") == outcome
 

@@ -33,16 +33,15 @@ def test_client_side_custom_resource(kubectl):
 
 def test_last_applied(kubectl):
     kubectl.apply(config_map("site", {"a": "1"}))
-    assert "a: \"1\"" in kubectl("apply", "view-last-applied", "configmap/site")
+    assert 'a: "1"' in kubectl("apply", "view-last-applied", "configmap/site")
     kubectl("apply", "set-last-applied", "-f", "-", stdin=config_map("site", {"a": "2"}))
-    assert "a: \"2\"" in kubectl("apply", "view-last-applied", "configmap/site")
+    assert 'a: "2"' in kubectl("apply", "view-last-applied", "configmap/site")
 
 
 def test_pruning(new_kubectl):
     mine = {"part-of": "site"}
     options = ["--prune", "-l", "part-of=site", "--prune-allowlist=core/v1/ConfigMap"]
-    new_kubectl.apply(
-        config_map("keep", {}, labels=mine), config_map("drop", {}, labels=mine), config_map("other", {}))
+    new_kubectl.apply(config_map("keep", {}, labels=mine), config_map("drop", {}, labels=mine), config_map("other", {}))
     output = new_kubectl.apply(config_map("keep", {}, labels=mine), options=options)
     assert "configmap/drop pruned\n" in output
     assert new_kubectl("get", "configmaps", "-o", "name") == "configmap/keep\nconfigmap/other\n"
@@ -102,10 +101,16 @@ def test_diff(kubectl):
 @pytest.fixture
 def kustomization(tmp_path):
     (tmp_path / "host.yaml").write_text(json.dumps(host("edge")))
-    (tmp_path / "kustomization.yaml").write_text(json.dumps({
-        "namePrefix": "north-", "commonLabels": {"site": "north"}, "resources": ["host.yaml"],
-        "configMapGenerator": [{"name": "settings", "literals": ["a=1"]}],
-    }))
+    (tmp_path / "kustomization.yaml").write_text(
+        json.dumps(
+            {
+                "namePrefix": "north-",
+                "commonLabels": {"site": "north"},
+                "resources": ["host.yaml"],
+                "configMapGenerator": [{"name": "settings", "literals": ["a=1"]}],
+            }
+        )
+    )
     return tmp_path
 
 

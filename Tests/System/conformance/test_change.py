@@ -16,11 +16,13 @@ def populated(kubectl):
 @pytest.fixture
 def editor(tmp_path):
     """Creates editors that apply a sed expression to the file."""
+
     def make(expression: str) -> str:
         script = tmp_path / "editor"
         script.write_text(f"#!/bin/sh\nexec sed -i '{expression}' \"$1\"\n")
         script.chmod(script.stat().st_mode | stat.S_IXUSR)
         return str(script)
+
     return make
 
 
@@ -36,17 +38,24 @@ def test_edit(populated, editor):
 
 def test_edit_that_the_server_refuses(populated, editor):
     error = populated.with_env(EDITOR=editor("s/clusterName: nowhere/clusterName: else/")).fails(
-        "edit", "machinedeployment", "pool")
+        "edit", "machinedeployment", "pool"
+    )
     assert 'machinedeployments.cluster.x-k8s.io "pool" is invalid' in error
 
 
-@pytest.mark.parametrize("kind, patch, expected", [
-    ("strategic", '{"data": {"a": null, "c": "3"}}', {"b": "2", "c": "3"}),
-    ("strategic", '{"data": {"$patch": "replace", "c": "3"}}', {"c": "3"}),
-    ("merge", '{"data": {"a": null, "c": "3"}}', {"b": "2", "c": "3"}),
-    ("json", '[{"op": "test", "path": "/data/a", "value": "1"}, {"op": "move", "from": "/data/a", "path": "/data/c"}]',
-     {"b": "2", "c": "1"}),
-])
+@pytest.mark.parametrize(
+    "kind, patch, expected",
+    [
+        ("strategic", '{"data": {"a": null, "c": "3"}}', {"b": "2", "c": "3"}),
+        ("strategic", '{"data": {"$patch": "replace", "c": "3"}}', {"c": "3"}),
+        ("merge", '{"data": {"a": null, "c": "3"}}', {"b": "2", "c": "3"}),
+        (
+            "json",
+            '[{"op": "test", "path": "/data/a", "value": "1"}, {"op": "move", "from": "/data/a", "path": "/data/c"}]',
+            {"b": "2", "c": "1"},
+        ),
+    ],
+)
 def test_patch(populated, kind, patch, expected):
     assert populated("patch", "configmap", "site", "--type", kind, "-p", patch) == "configmap/site patched\n"
     assert populated.json("get", "configmap", "site")["data"] == expected
@@ -115,6 +124,7 @@ def test_scale(populated):
     assert populated(*pool, "--replicas=3") == "machinedeployment.cluster.x-k8s.io/pool scaled\n"
     assert populated.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
     assert "Expected replicas to be 7, was 3" in populated.fails(*pool, "--current-replicas=7", "--replicas=4").replace(
-        "expected replicas", "Expected replicas")
+        "expected replicas", "Expected replicas"
+    )
     assert populated.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
     assert "could not find the requested resource" in populated.fails("scale", "configmap", "site", "--replicas=2")

@@ -23,7 +23,8 @@ data:
   password: {{ dig "data" "password" (randAlphaNum 20 | b64enc) $old }}
 {{- if .Release.IsUpgrade }}
 ---
-{apiVersion: v1, kind: ConfigMap, metadata: {name: {{ .Release.Name }}-upgraded}, data: {number: "{{ .Release.Revision }}"}}
+{apiVersion: v1, kind: ConfigMap, metadata: {name: {{ .Release.Name }}-upgraded},
+ data: {number: "{{ .Release.Revision }}"}}
 {{- end }}
 """
 CLIENT = """
@@ -90,8 +91,15 @@ class Kiosk:
 
         eventually(lambda: latest() != self.revision, True)
         self.revision = latest()
-        self.kubectl("patch", "edgecluster", "kiosk", "--subresource=status", "--type=merge",
-                     "-p", json.dumps({"status": {"currentRevision": self.revision}}))
+        self.kubectl(
+            "patch",
+            "edgecluster",
+            "kiosk",
+            "--subresource=status",
+            "--type=merge",
+            "-p",
+            json.dumps({"status": {"currentRevision": self.revision}}),
+        )
         again = json.loads(stack.corbel(self.hub, "plan", "kiosk", "-o", "json").stdout)
         assert all(not plan.get("layers") for plan in again["clusters"]), "a running revision renders as it did"
 
@@ -103,8 +111,11 @@ class Kiosk:
                 continue
             text = self.kubectl("get", "--raw", f"/v2/default/content/blobs/{layer['content']['digest']}")
             entries = self.kubectl.json("get", "secret", f"kiosk.layer.{layer['layer']}")["data"]
-            text = re.sub(r"\{\{ \.corbel\.secret\.(\S+) }}",
-                          lambda key: json.dumps(decoded(entries[key[1]]))[1:-1], json.dumps(json.loads(text)["manifests"]))
+            text = re.sub(
+                r"\{\{ \.corbel\.secret\.(\S+) }}",
+                lambda key: json.dumps(decoded(entries[key[1]]))[1:-1],
+                json.dumps(json.loads(text)["manifests"]),
+            )
             found |= {item["metadata"]["name"]: item for item in json.loads(text)}
         return found
 
@@ -119,8 +130,9 @@ def decoded(text: str) -> str:
 
 
 def layer(name: str, pack: str, **values) -> dict:
-    return stack.layer(name, "addon", pack, {"pack": {"namespace": "shop", "releaseNameOverride": name},
-                                             "charts": {pack: values}})
+    return stack.layer(
+        name, "addon", pack, {"pack": {"namespace": "shop", "releaseNameOverride": name}, "charts": {pack: values}}
+    )
 
 
 def test_lookup_and_release_follow_the_revisions(kiosk):
@@ -147,8 +159,10 @@ def test_hashes_and_files_follow_their_values(kiosk):
         return kiosk.objects()["logins"]["stringData"], plan
 
     def accepts(hashed: str, password: str) -> bool:
-        return subprocess.run(["perl", "-e", "exit(crypt($ARGV[1], $ARGV[0]) ne $ARGV[0])", hashed,
-                               password]).returncode == 0
+        return (
+            subprocess.run(["perl", "-e", "exit(crypt($ARGV[1], $ARGV[0]) ne $ARGV[0])", hashed, password]).returncode
+            == 0
+        )
 
     kiosk.push("logins", HASHES, "{user: ann, password: first-word}")
     first, _ = logins()
@@ -170,10 +184,16 @@ def test_hashes_and_files_follow_their_values(kiosk):
 def test_a_certificate_follows_its_name_and_is_renewed(kiosk):
     def certificate() -> tuple[str, str]:
         data = kiosk.objects()["tls"]["data"]
-        shown = subprocess.run(["openssl", "x509", "-noout", "-subject", "-pubkey"], input=decoded(data["tls.crt"]),
-                               capture_output=True, text=True, check=True)
-        public = subprocess.run(["openssl", "pkey", "-pubout"], input=decoded(data["tls.key"]), capture_output=True,
-                                text=True, check=True)
+        shown = subprocess.run(
+            ["openssl", "x509", "-noout", "-subject", "-pubkey"],
+            input=decoded(data["tls.crt"]),
+            capture_output=True,
+            text=True,
+            check=True,
+        )
+        public = subprocess.run(
+            ["openssl", "pkey", "-pubout"], input=decoded(data["tls.key"]), capture_output=True, text=True, check=True
+        )
         assert public.stdout in shown.stdout, "the key belongs to the certificate"
         return shown.stdout, data["token"]
 
@@ -185,11 +205,35 @@ def test_a_certificate_follows_its_name_and_is_renewed(kiosk):
     assert "old.example" in first and "new.example" in second and kept == token
 
     # The stored certificate is replaced by one that has used up its validity.
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc",
-                    "-subj", "/CN=new.example", "-addext", "subjectAltName=DNS:new.example", "-keyout", "key",
-                    "-out", "new.crt"], cwd=kiosk.directory, check=True, capture_output=True)
-    expired = subprocess.run(["openssl", "x509", "-in", "new.crt", "-key", "key", "-days", "-1"], cwd=kiosk.directory,
-                             check=True, capture_output=True).stdout
+    subprocess.run(
+        [
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:P-256",
+            "-noenc",
+            "-subj",
+            "/CN=new.example",
+            "-addext",
+            "subjectAltName=DNS:new.example",
+            "-keyout",
+            "key",
+            "-out",
+            "new.crt",
+        ],
+        cwd=kiosk.directory,
+        check=True,
+        capture_output=True,
+    )
+    expired = subprocess.run(
+        ["openssl", "x509", "-in", "new.crt", "-key", "key", "-days", "-1"],
+        cwd=kiosk.directory,
+        check=True,
+        capture_output=True,
+    ).stdout
     keys = kiosk.kubectl.json("get", "clusterrevision", kiosk.revision)["spec"]["layers"][-1]["secretKeys"]
     [renewal] = [key for key in keys if key.endswith("-renewal")]
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())

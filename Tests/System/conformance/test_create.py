@@ -22,8 +22,14 @@ def test_secrets(kubectl):
     assert found["type"] == "example.com/login"
     assert base64.b64decode(found["data"]["user"]) == b"ada"
     kubectl(
-        "create", "secret", "docker-registry", "images", "--docker-server=images.example.com", "--docker-username=ada",
-        "--docker-password=secret")
+        "create",
+        "secret",
+        "docker-registry",
+        "images",
+        "--docker-server=images.example.com",
+        "--docker-username=ada",
+        "--docker-password=secret",
+    )
     assert kubectl.json("get", "secret", "images")["type"] == "kubernetes.io/dockerconfigjson"
 
 

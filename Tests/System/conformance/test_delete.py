@@ -13,7 +13,11 @@ def with_dependent(kubectl):
     kubectl.apply(config_map("owner", {}))
     uid = kubectl.json("get", "configmap", "owner")["metadata"]["uid"]
     reference = {
-        "apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid, "controller": True,
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "name": "owner",
+        "uid": uid,
+        "controller": True,
         "blockOwnerDeletion": True,
     }
     kubectl.apply(config_map("child", {}, ownerReferences=[reference]))

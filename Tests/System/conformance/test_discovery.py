@@ -52,12 +52,15 @@ def test_proxy(kubectl):
             assert json.load(response)["metadata"]["name"] == kubectl.namespace
 
 
-@pytest.mark.parametrize("path, words", [
-    ("configmap.data", "The entries"),
-    ("edgehost.spec.maintenance", "Whether the host is in maintenance"),
-    ("machinedeployment.spec.template", "template"),
-    ("role.rules.verbs", "<[]string>"),
-])
+@pytest.mark.parametrize(
+    "path, words",
+    [
+        ("configmap.data", "The entries"),
+        ("edgehost.spec.maintenance", "Whether the host is in maintenance"),
+        ("machinedeployment.spec.template", "template"),
+        ("role.rules.verbs", "<[]string>"),
+    ],
+)
 def test_explain(kubectl, path, words):
     explained = kubectl("explain", path)
     assert words in explained

@@ -64,10 +64,17 @@ def test_wait_for_a_creation(new_kubectl):
         assert command.wait() == 0
 
 
-@pytest.mark.parametrize("field, value", [
-    ("count", "5.0"), ("count", "1e3"), ("count", "3000000000"), ("eventTime", '"2026-01-01T00:00:00Z"'),
-    ("lastTimestamp", '"2026-01-01t00:00:00z"'), ("lastTimestamp", '"2026-06-30T23:59:60Z"'),
-])
+@pytest.mark.parametrize(
+    "field, value",
+    [
+        ("count", "5.0"),
+        ("count", "1e3"),
+        ("count", "3000000000"),
+        ("eventTime", '"2026-01-01T00:00:00Z"'),
+        ("lastTimestamp", '"2026-01-01t00:00:00z"'),
+        ("lastTimestamp", '"2026-06-30T23:59:60Z"'),
+    ],
+)
 def test_one_invalid_event_does_not_affect_the_others(new_kubectl, field, value):
     """Go reads numbers and times in only one form, and rejects a whole list that contains another.
 
@@ -75,8 +82,15 @@ def test_one_invalid_event_does_not_affect_the_others(new_kubectl, field, value)
     """
     involved = {"kind": "ConfigMap", "name": "site", "namespace": new_kubectl.namespace}
     event = {
-        "apiVersion": "v1", "kind": "Event", "metadata": {"name": "odd"}, "involvedObject": involved, field: "VALUE",
-        "reason": "Smoke", "type": "Normal", "action": "Sniffing", "reportingComponent": "example.com/nose",
+        "apiVersion": "v1",
+        "kind": "Event",
+        "metadata": {"name": "odd"},
+        "involvedObject": involved,
+        field: "VALUE",
+        "reason": "Smoke",
+        "type": "Normal",
+        "action": "Sniffing",
+        "reportingComponent": "example.com/nose",
         "reportingInstance": "nose-1",
     }
     path = f"/api/v1/namespaces/{new_kubectl.namespace}/events"
@@ -88,12 +102,24 @@ def test_one_invalid_event_does_not_affect_the_others(new_kubectl, field, value)
 
 
 def test_events(new_kubectl):
-    new_kubectl("create", "-f", "-", stdin={
-        "apiVersion": "events.k8s.io/v1", "kind": "Event", "metadata": {"name": "edge.1"}, "type": "Warning",
-        "eventTime": "2026-01-01T00:00:00.000000Z", "reason": "Smoke", "action": "Sniffing", "note": "it smells",
-        "reportingController": "example.com/nose", "reportingInstance": "nose-1",
-        "regarding": {"apiVersion": "v1", "kind": "ConfigMap", "name": "site", "namespace": new_kubectl.namespace},
-    })
+    new_kubectl(
+        "create",
+        "-f",
+        "-",
+        stdin={
+            "apiVersion": "events.k8s.io/v1",
+            "kind": "Event",
+            "metadata": {"name": "edge.1"},
+            "type": "Warning",
+            "eventTime": "2026-01-01T00:00:00.000000Z",
+            "reason": "Smoke",
+            "action": "Sniffing",
+            "note": "it smells",
+            "reportingController": "example.com/nose",
+            "reportingInstance": "nose-1",
+            "regarding": {"apiVersion": "v1", "kind": "ConfigMap", "name": "site", "namespace": new_kubectl.namespace},
+        },
+    )
     for options in [[], ["--for=configmap/site"], ["--types=Warning"]]:
         assert re.search(r"Warning +Smoke +ConfigMap/site +it smells", new_kubectl("events", *options))
     assert "it smells" not in new_kubectl("events", "--types=Normal")

@@ -13,7 +13,9 @@ from .objects import config_map, host, machine_deployment
 def populated(kubectl):
     kubectl.apply(
         config_map("red", {"n": "2"}, labels={"colour": "red"}),
-        config_map("blue", {"n": "1"}, labels={"colour": "blue", "cold": "yes"}), host("edge"))
+        config_map("blue", {"n": "1"}, labels={"colour": "blue", "cold": "yes"}),
+        host("edge"),
+    )
     return kubectl
 
 
@@ -52,10 +54,16 @@ def test_several_kinds(populated):
     assert populated("get", "edgehosts.v1alpha1.corbel.dev", "-o", "name") == "edgehost.corbel.dev/edge\n"
 
 
-@pytest.mark.parametrize("selector, expected", [
-    ("colour=red", "red"), ("colour!=red", "blue"), ("colour in (red,green)", "red"), ("!cold", "red"),
-    ("cold,colour notin (red)", "blue"),
-])
+@pytest.mark.parametrize(
+    "selector, expected",
+    [
+        ("colour=red", "red"),
+        ("colour!=red", "blue"),
+        ("colour in (red,green)", "red"),
+        ("!cold", "red"),
+        ("cold,colour notin (red)", "blue"),
+    ],
+)
 def test_label_selectors(populated, selector, expected):
     assert populated("get", "cm", "-l", selector, "-o", "name") == f"configmap/{expected}\n"
 
@@ -63,7 +71,7 @@ def test_label_selectors(populated, selector, expected):
 def test_field_selectors(populated):
     assert populated("get", "cm", "--field-selector=metadata.name=red", "-o", "name") == "configmap/red\n"
     error = populated.fails("get", "cm", "--field-selector=data.n=1")
-    assert 'field label not supported: data.n' in error
+    assert "field label not supported: data.n" in error
 
 
 def test_all_namespaces(populated):
@@ -110,14 +118,30 @@ def test_describe_shows_events(kubectl):
     kubectl.apply(host("edge"))
     uid = kubectl.json("get", "edgehost", "edge")["metadata"]["uid"]
     involved = {
-        "apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeHost", "name": "edge", "namespace": kubectl.namespace,
+        "apiVersion": "corbel.dev/v1alpha1",
+        "kind": "EdgeHost",
+        "name": "edge",
+        "namespace": kubectl.namespace,
         "uid": uid,
     }
-    kubectl("create", "-f", "-", stdin={
-        "apiVersion": "v1", "kind": "Event", "metadata": {"name": "edge.1"}, "involvedObject": involved,
-        "type": "Warning", "reason": "Smoke", "message": "it smells", "count": 1, "source": {"component": "nose"},
-        "firstTimestamp": "2026-01-01T00:00:00Z", "lastTimestamp": "2026-01-01T00:00:00Z",
-    })
+    kubectl(
+        "create",
+        "-f",
+        "-",
+        stdin={
+            "apiVersion": "v1",
+            "kind": "Event",
+            "metadata": {"name": "edge.1"},
+            "involvedObject": involved,
+            "type": "Warning",
+            "reason": "Smoke",
+            "message": "it smells",
+            "count": 1,
+            "source": {"component": "nose"},
+            "firstTimestamp": "2026-01-01T00:00:00Z",
+            "lastTimestamp": "2026-01-01T00:00:00Z",
+        },
+    )
     assert re.search(r"Warning +Smoke +\S+ +nose +it smells", kubectl("describe", "edgehost", "edge"))
     table = kubectl("get", "events", "--field-selector", f"involvedObject.uid={uid}")
     assert re.search(r"^LAST SEEN +TYPE +REASON +OBJECT +MESSAGE$", table, re.MULTILINE)

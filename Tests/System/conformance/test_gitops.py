@@ -69,8 +69,17 @@ def argocd_health(tmp_path):
     def health(cluster: dict) -> str:
         (tmp_path / "cluster.json").write_text(json.dumps(cluster))
         output = run(
-            program, "admin", "settings", "resource-overrides", "health", tmp_path / "cluster.json",
-            "--argocd-cm-path", EXAMPLES / "argocd/settings.yaml", env={"HOME": str(tmp_path)}, timeout=60)
+            program,
+            "admin",
+            "settings",
+            "resource-overrides",
+            "health",
+            tmp_path / "cluster.json",
+            "--argocd-cm-path",
+            EXAMPLES / "argocd/settings.yaml",
+            env={"HOME": str(tmp_path)},
+            timeout=60,
+        )
         return re.search(r"STATUS: (\w+)", output)[1]
 
     return health
@@ -82,13 +91,16 @@ def test_argocd_with_the_hubs_status(argocd_health, new_kubectl):
     assert argocd_health(new_kubectl.json("wait", "--for=condition=Stalled", "edgecluster/shop-1")) == "Degraded"
 
 
-@pytest.mark.parametrize("generation, conditions, expected", [
-    (1, {"Ready": "True", "UpToDate": "False"}, "Healthy"),
-    (2, {"Ready": "True"}, "Progressing"),
-    (1, {"Ready": "True", "Reconciling": "True"}, "Progressing"),
-    (1, {"Ready": "True", "Stalled": "True"}, "Degraded"),
-    (1, {"Ready": "Unknown"}, "Progressing"),
-])
+@pytest.mark.parametrize(
+    "generation, conditions, expected",
+    [
+        (1, {"Ready": "True", "UpToDate": "False"}, "Healthy"),
+        (2, {"Ready": "True"}, "Progressing"),
+        (1, {"Ready": "True", "Reconciling": "True"}, "Progressing"),
+        (1, {"Ready": "True", "Stalled": "True"}, "Degraded"),
+        (1, {"Ready": "Unknown"}, "Progressing"),
+    ],
+)
 def test_argocd_with_a_made_up_status(argocd_health, generation, conditions, expected):
     [cluster] = read("site.yaml")
     cluster["metadata"]["generation"] = generation
@@ -96,13 +108,27 @@ def test_argocd_with_a_made_up_status(argocd_health, generation, conditions, exp
     assert argocd_health(cluster | {"status": {"observedGeneration": 1, "conditions": items}}) == expected
 
 
-@pytest.mark.parametrize("phase, expected", [
-    ("Progressing", "Progressing"), ("PendingApproval", "Suspended"), ("Halted", "Degraded"), ("Completed", "Healthy"),
-])
+@pytest.mark.parametrize(
+    "phase, expected",
+    [
+        ("Progressing", "Progressing"),
+        ("PendingApproval", "Suspended"),
+        ("Halted", "Degraded"),
+        ("Completed", "Healthy"),
+    ],
+)
 def test_argocd_with_a_fleet_rollout(argocd_health, phase, expected):
-    assert argocd_health({
-        "apiVersion": "corbel.dev/v1alpha1", "kind": "FleetRollout", "metadata": {"name": "a", "generation": 1},
-        "status": {"observedGeneration": 1, "phase": phase}}) == expected
+    assert (
+        argocd_health(
+            {
+                "apiVersion": "corbel.dev/v1alpha1",
+                "kind": "FleetRollout",
+                "metadata": {"name": "a", "generation": 1},
+                "status": {"observedGeneration": 1, "phase": phase},
+            }
+        )
+        == expected
+    )
 
 
 def test_crossplanes_patches_describe_the_site():

@@ -98,7 +98,10 @@ def test_after_a_compaction_the_informer_lists_again(own_hub, own_api):
         own_api.patch_namespaced_config_map("same", "default", {"data": {"n": "3"}})
         recorder.wait_for(MODIFIED, "same", 3)
     assert sorted(recorder.seen) == [
-        (ADDED, "new", 1), (DELETED, "gone", 1), (MODIFIED, "changed", 2), (MODIFIED, "same", 2),
+        (ADDED, "new", 1),
+        (DELETED, "gone", 1),
+        (MODIFIED, "changed", 2),
+        (MODIFIED, "same", 2),
         (MODIFIED, "same", 3),
     ]
     assert sorted(recorder.informer.cache.list_keys()) == ["default/changed", "default/new", "default/same"]

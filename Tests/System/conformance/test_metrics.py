@@ -28,14 +28,39 @@ def test_prometheus_reads_the_metrics_with_its_own_certificate(new_kubectl, hub,
     """The certificate alone makes its owner a member of `system:monitoring`, which needs no role binding."""
     key, request, certificate = (tmp_path / name for name in ["key", "request", "certificate"])
     subprocess.run(
-        ["openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-subj", "/O=system:monitoring/CN=prometheus",
-         "-keyout", key, "-out", request], check=True, capture_output=True)
+        [
+            "openssl",
+            "req",
+            "-new",
+            "-newkey",
+            "rsa:2048",
+            "-nodes",
+            "-subj",
+            "/O=system:monitoring/CN=prometheus",
+            "-keyout",
+            key,
+            "-out",
+            request,
+        ],
+        check=True,
+        capture_output=True,
+    )
     name = new_kubectl.namespace
-    new_kubectl("create", "-f", "-", stdin={
-        "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest", "metadata": {"name": name},
-        "spec": {"request": base64.b64encode(request.read_bytes()).decode(), "usages": ["client auth"],
-                 "signerName": "kubernetes.io/kube-apiserver-client"},
-    })
+    new_kubectl(
+        "create",
+        "-f",
+        "-",
+        stdin={
+            "apiVersion": "certificates.k8s.io/v1",
+            "kind": "CertificateSigningRequest",
+            "metadata": {"name": name},
+            "spec": {
+                "request": base64.b64encode(request.read_bytes()).decode(),
+                "usages": ["client auth"],
+                "signerName": "kubernetes.io/kube-apiserver-client",
+            },
+        },
+    )
     new_kubectl("certificate", "approve", name)
     new_kubectl("wait", f"csr/{name}", "--for=jsonpath={.status.certificate}", "--timeout=30s")
     certificate.write_bytes(base64.b64decode(new_kubectl("get", "csr", name, "-o", "jsonpath={.status.certificate}")))

@@ -28,18 +28,37 @@ def hub(provider, tmp_path_factory):
     for client in ["by-options", "by-object", "other"]:
         provider.add_client(client, SECRET, redirect + ("/acme" if client == "by-object" else ""))
     (directory / "secret").write_text(SECRET)
-    settings = {"client-secret-file": directory / "secret", "ca-file": provider.ca, "username-claim": "email",
-                "groups-claim": "groups"}
-    server = serving.Hub(serving.program(), directory, [
-        f"--oidc-issuer-url={provider.issuer}", "--oidc-client-id=by-options", f"--oidc-redirect-url={redirect}",
-        "--oidc-groups-prefix=oidc:", *(f"--oidc-{key}={value}" for key, value in settings.items())])
+    settings = {
+        "client-secret-file": directory / "secret",
+        "ca-file": provider.ca,
+        "username-claim": "email",
+        "groups-claim": "groups",
+    }
+    server = serving.Hub(
+        serving.program(),
+        directory,
+        [
+            f"--oidc-issuer-url={provider.issuer}",
+            "--oidc-client-id=by-options",
+            f"--oidc-redirect-url={redirect}",
+            "--oidc-groups-prefix=oidc:",
+            *(f"--oidc-{key}={value}" for key, value in settings.items()),
+        ],
+    )
     server.port = port
     try:
         server.start()
-        for words in [["tenant", "create", "acme"], [
-            "identity-provider", "set", provider.issuer, "--tenant=acme", "--client-id=by-object",
-            *(f"--{key}={value}" for key, value in settings.items())
-        ]]:
+        for words in [
+            ["tenant", "create", "acme"],
+            [
+                "identity-provider",
+                "set",
+                provider.issuer,
+                "--tenant=acme",
+                "--client-id=by-object",
+                *(f"--{key}={value}" for key, value in settings.items()),
+            ],
+        ]:
             subprocess.run([server.program, *words, "--kubeconfig", server.kubeconfig], check=True)
         yield server
         server.stop()
@@ -66,18 +85,38 @@ def test_console_signs_in_once_with_each_code(hub, provider, tenant, client):
 @pytest.mark.parametrize("client, status", [("by-options", 201), ("other", 401)])
 def test_api_accepts_only_id_tokens_of_its_client(hub, provider, client, status):
     verifier, redirect = 43 * "v", f"{hub.url}/session/oidc/callback"
-    query = urlencode({
-        "response_type": "code", "client_id": client, "redirect_uri": redirect, "scope": "openid", "nonce": client,
-        "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"="),
-        "code_challenge_method": "S256"})
+    query = urlencode(
+        {
+            "response_type": "code",
+            "client_id": client,
+            "redirect_uri": redirect,
+            "scope": "openid",
+            "nonce": client,
+            "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"="),
+            "code_challenge_method": "S256",
+        }
+    )
     [code] = parse_qs(urlsplit(provider.authorize("ada", client, f"{provider.issuer}/auth?{query}")).query)["code"]
-    token = browser(provider.ca).post(f"{provider.issuer}/token", auth=(client, SECRET), data={
-        "grant_type": "authorization_code", "code": code, "redirect_uri": redirect, "code_verifier": verifier,
-    }).json()["id_token"]
+    token = (
+        browser(provider.ca)
+        .post(
+            f"{provider.issuer}/token",
+            auth=(client, SECRET),
+            data={
+                "grant_type": "authorization_code",
+                "code": code,
+                "redirect_uri": redirect,
+                "code_verifier": verifier,
+            },
+        )
+        .json()["id_token"]
+    )
 
     review = browser(hub.ca).post(
-        f"{hub.url}/apis/authentication.k8s.io/v1/selfsubjectreviews", headers={"Authorization": f"Bearer {token}"},
-        json={"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
+        f"{hub.url}/apis/authentication.k8s.io/v1/selfsubjectreviews",
+        headers={"Authorization": f"Bearer {token}"},
+        json={"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"},
+    )
     assert review.status_code == status, review.text
     if review.ok:
         user = review.json()["status"]["userInfo"]

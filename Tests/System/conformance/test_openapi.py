@@ -16,20 +16,30 @@ CHECKS = ["not_a_server_error", "status_code_conformance", "content_type_conform
 #: Values for valid requests, so that they refer to existing objects and get past the first checks. Half of all
 #: requests are invalid on purpose, and ignore these values.
 VALUES = {
-    "namespace": ["default"], "name": ["a"], "dryRun": ["All"], "fieldManager": ["ada"], "pretty": ["true"],
+    "namespace": ["default"],
+    "name": ["a"],
+    "dryRun": ["All"],
+    "fieldManager": ["ada"],
+    "pretty": ["true"],
     "fieldValidation": ["Ignore", "Warn", "Strict"],
-    "fieldSelector": ["metadata.name=a"], "labelSelector": ["tier=edge"],
-    "propagationPolicy": ["Background", "Foreground", "Orphan"], "resourceVersion": ["0"],
+    "fieldSelector": ["metadata.name=a"],
+    "labelSelector": ["tier=edge"],
+    "propagationPolicy": ["Background", "Foreground", "Orphan"],
+    "resourceVersion": ["0"],
     "resourceVersionMatch": ["NotOlderThan"],
 }
 METADATA = {
-    "type": "object", "required": ["name"], "additionalProperties": False,
+    "type": "object",
+    "required": ["name"],
+    "additionalProperties": False,
     "properties": {"name": {"enum": ["a"]}, "labels": {"enum": [{"tier": "edge"}, {}]}},
 }
 REQUIRED = {"namespace", "name", "fieldManager"}
 JSON_PATCHES = [
-    [{"op": "add", "path": "/metadata/labels", "value": {"tier": "edge"}}], [{"op": "remove", "path": "/spec"}],
-    [{"op": "test", "path": "/kind", "value": "Widget"}], [{"op": "replace", "path": "/metadata/name", "value": "b"}],
+    [{"op": "add", "path": "/metadata/labels", "value": {"tier": "edge"}}],
+    [{"op": "remove", "path": "/spec"}],
+    [{"op": "test", "path": "/kind", "value": "Widget"}],
+    [{"op": "replace", "path": "/metadata/name", "value": "b"}],
 ]
 #: A watch does not end, and the others contradict parameters that are sent with them.
 UNUSED = {"watch", "continue", "sendInitialEvents", "orphanDependents"}
@@ -89,11 +99,37 @@ def test_responses_match_the_schema(own_hub, tmp_path):
     # Without its own configuration file, schemathesis uses one from any parent directory.
     (tmp_path / "schemathesis.toml").touch()
     result = subprocess.run(
-        [Path(sys.executable).with_name("schemathesis"), "run", "openapi.json", "--url", own_hub.url,
-         "--header", f"Authorization: Bearer {token}", "--tls-verify", own_hub.ca,
-         "--phases", "fuzzing", "--max-examples", "2", "--checks", ",".join(CHECKS), "--seed", SEED,
-         "--max-time", str(SECONDS), "--request-timeout", "30", "--no-shrink", "--generation-database", "none",
-         "--no-color"],
-        cwd=tmp_path, capture_output=True, text=True, timeout=SECONDS + 120)
+        [
+            Path(sys.executable).with_name("schemathesis"),
+            "run",
+            "openapi.json",
+            "--url",
+            own_hub.url,
+            "--header",
+            f"Authorization: Bearer {token}",
+            "--tls-verify",
+            own_hub.ca,
+            "--phases",
+            "fuzzing",
+            "--max-examples",
+            "2",
+            "--checks",
+            ",".join(CHECKS),
+            "--seed",
+            SEED,
+            "--max-time",
+            str(SECONDS),
+            "--request-timeout",
+            "30",
+            "--no-shrink",
+            "--generation-database",
+            "none",
+            "--no-color",
+        ],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        timeout=SECONDS + 120,
+    )
     (tmp_path / "schemathesis.log").write_text(result.stdout)
     assert result.returncode == 0, f"{result.stdout[:6000]}\n…\n{result.stdout[-3000:]}{result.stderr[-2000:]}"

@@ -20,7 +20,8 @@ def body(raised) -> dict:
 
 def test_typed_objects(api, namespace):
     created = api.create_namespaced_config_map(
-        namespace, client.V1ConfigMap(metadata=client.V1ObjectMeta(name="site", labels={"a": "b"}), data={"a": "1"}))
+        namespace, client.V1ConfigMap(metadata=client.V1ObjectMeta(name="site", labels={"a": "b"}), data={"a": "1"})
+    )
     assert created.metadata.uid and created.metadata.creation_timestamp.tzinfo
     created.data = {"a": "2"}
     changed = api.replace_namespaced_config_map("site", namespace, created)
@@ -100,8 +101,9 @@ def test_objects_from_files(connection, api, namespace):
 
 def test_reviews(connection):
     attributes = client.V1ResourceAttributes(verb="get", resource="configmaps", namespace="default")
-    review = client.V1SubjectAccessReview(spec=client.V1SubjectAccessReviewSpec(
-        user="nobody", resource_attributes=attributes))
+    review = client.V1SubjectAccessReview(
+        spec=client.V1SubjectAccessReviewSpec(user="nobody", resource_attributes=attributes)
+    )
     status = client.AuthorizationV1Api(connection).create_subject_access_review(review).status
     assert status.allowed is False
 
@@ -117,9 +119,16 @@ def test_leader_election(connection, namespace):
 
         lock = LeaseLock("leader", namespace, name)
         lock.api_instance = client.CoordinationV1Api(connection)
-        LeaderElection(Config(
-            lock, lease_duration=3, renew_deadline=2, retry_period=1, onstarted_leading=fail,
-            onstopped_leading=lambda: None)).run()
+        LeaderElection(
+            Config(
+                lock,
+                lease_duration=3,
+                renew_deadline=2,
+                retry_period=1,
+                onstarted_leading=fail,
+                onstopped_leading=lambda: None,
+            )
+        ).run()
 
     lead("ada")
     lead("bob")

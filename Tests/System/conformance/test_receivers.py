@@ -14,9 +14,13 @@ from .kubectl import Kubectl
 
 API = {"apiVersion": "corbel.dev/v1alpha1", "metadata": {"name": "shop"}}
 # It is never provisioned, so the hub leaves the alerts that the test writes until the cluster is deleted.
-CLUSTER = API | {"kind": "EdgeCluster", "spec": {
-    "profiles": [{"name": "none", "version": "1.0.0"}],
-    "pools": [{"name": "main", "role": "control-plane", "hosts": ["absent"]}]}}
+CLUSTER = API | {
+    "kind": "EdgeCluster",
+    "spec": {
+        "profiles": [{"name": "none", "version": "1.0.0"}],
+        "pools": [{"name": "main", "role": "control-plane", "hosts": ["absent"]}],
+    },
+}
 CAUSE = 'the pod "größe" keeps crashing'
 
 
@@ -77,8 +81,15 @@ def test_an_alert_arrives_once_despite_a_failure_and_a_restart(own_hub, kubectl,
     alert = {"name": "PodStatus", "severity": "Warning", "message": CAUSE, "since": now}
     firing = alert | {"sequence": 1, "time": now, "state": "Firing"}
     status = {"alerts": [alert | {"notification": firing}], "notifications": [firing], "firing": 1}
-    kubectl("apply", "--server-side", "--force-conflicts", "--subresource=status", "-f", "-",
-            stdin=API | {"kind": "AlertLog", "status": status})
+    kubectl(
+        "apply",
+        "--server-side",
+        "--force-conflicts",
+        "--subresource=status",
+        "-f",
+        "-",
+        stdin=API | {"kind": "AlertLog", "status": status},
+    )
 
     eventually(lambda: kubectl.json("get", "receiver", "hook").get("status", {}).get("pending"), 1)
     eventually(lambda: len(kubectl.json("get", "alertlog", "shop")["status"].get("delivered", {})), 2)
@@ -89,9 +100,12 @@ def test_an_alert_arrives_once_despite_a_failure_and_a_restart(own_hub, kubectl,
     restart(own_hub)
     receivers.webhook_status = 200
     kubectl("delete", "edgecluster", "shop", "--wait=false")
-    eventually(lambda: [(post["state"], post["message"]) for post in receivers.posts],
-               [("Firing", CAUSE), ("Resolved", CAUSE)])
-    eventually(lambda: [mail["Subject"] for mail in receivers.mails()],
-               ["[Warning] PodStatus in default/shop", "[Resolved] PodStatus in default/shop"])
+    eventually(
+        lambda: [(post["state"], post["message"]) for post in receivers.posts], [("Firing", CAUSE), ("Resolved", CAUSE)]
+    )
+    eventually(
+        lambda: [mail["Subject"] for mail in receivers.mails()],
+        ["[Warning] PodStatus in default/shop", "[Resolved] PodStatus in default/shop"],
+    )
     assert CAUSE in receivers.mails()[0].get_content()
     eventually(receivers.active_alerts, {})

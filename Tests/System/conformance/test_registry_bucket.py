@@ -43,7 +43,9 @@ def hubs(bucket, tmp_path):
         hub.kill()
 
 
-def send(hub, method: str, path: str, body: bytes = b"", status: int = 200, headers: dict = {}):
+def send(hub, method: str, path: str, body: bytes = b"", status: int = 200, headers: dict = None):
+    if headers is None:
+        headers = {}
     connection = http.client.HTTPSConnection("127.0.0.1", hub.port, context=ssl.create_default_context(cafile=hub.ca))
     connection.request(method, path, body, {"Authorization": f"Bearer {hub.token()}"} | headers)
     response = connection.getresponse()
@@ -59,10 +61,10 @@ def test_any_hub_continues_an_upload(hubs, size):
     digest = "sha256:" + hashlib.sha256(blob).hexdigest()
     path = f"/v2/default/app/blobs/{digest}"
     upload = send(one, "POST", "/v2/default/app/blobs/uploads/", status=202).headers["Location"]
-    send(one, "PATCH", upload, blob[:size // 2], 202)
-    send(two, "PATCH", upload, blob[size // 2:size - 10], 202)
+    send(one, "PATCH", upload, blob[: size // 2], 202)
+    send(two, "PATCH", upload, blob[size // 2 : size - 10], 202)
     send(two, "GET", path, status=404)
-    send(one, "PUT", f"{upload}?digest={digest}", blob[size - 10:], 201)
+    send(one, "PUT", f"{upload}?digest={digest}", blob[size - 10 :], 201)
     assert send(two, "GET", path).body == blob
     send(two, "GET", upload, status=404)
     if size:
@@ -79,8 +81,12 @@ def test_any_hub_continues_an_upload(hubs, size):
 
 def test_wrong_key_stops_the_start(bucket, tmp_path):
     hub = hub_with(bucket, tmp_path / "hub", secret="wrong")
-    result = subprocess.run([hub.program, "serve", "--data-dir", hub.data, "--listen", "127.0.0.1:0", *hub.options],
-                            capture_output=True, text=True, timeout=60)
+    result = subprocess.run(
+        [hub.program, "serve", "--data-dir", hub.data, "--listen", "127.0.0.1:0", *hub.options],
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
     assert result.returncode == 1 and "SignatureDoesNotMatch" in result.stderr
 
 

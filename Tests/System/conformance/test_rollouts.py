@@ -12,8 +12,11 @@ import pytest
 from .kubectl import Kubectl
 from .test_receivers import API, CLUSTER, corbel, eventually, restart
 
-UPDATE = API | {"kind": "ClusterUpdate", "metadata": {"name": "shop-1-2-b"}, "spec": {
-    "clusterName": "shop", "fromRevision": "shop-1-1-a", "toRevision": "shop-1-2-b"}}
+UPDATE = API | {
+    "kind": "ClusterUpdate",
+    "metadata": {"name": "shop-1-2-b"},
+    "spec": {"clusterName": "shop", "fromRevision": "shop-1-1-a", "toRevision": "shop-1-2-b"},
+}
 
 
 @pytest.fixture
@@ -30,10 +33,14 @@ def prometheus(tmp_path):
         except OSError:
             return False
 
-    with subprocess.Popen([
-        Path(os.environ["PROMTOOL"]).with_name("prometheus"), f"--config.file={tmp_path}/prometheus.yaml",
-        f"--storage.tsdb.path={tmp_path}/series", f"--web.listen-address={address}",
-    ]) as server:
+    with subprocess.Popen(
+        [
+            Path(os.environ["PROMTOOL"]).with_name("prometheus"),
+            f"--config.file={tmp_path}/prometheus.yaml",
+            f"--storage.tsdb.path={tmp_path}/series",
+            f"--web.listen-address={address}",
+        ]
+    ) as server:
         try:
             eventually(is_ready, True)
             yield f"http://{address}"
@@ -52,8 +59,13 @@ def test_a_query_holds_halts_and_releases_a_rollout(own_hub, prometheus, tmp_pat
             waits = str(status.get("waits"))
             return status.get("phase"), status.get("wave", 0), text if text in waits else waits
 
-        kubectl.apply(API | {"kind": "FleetRollout", "spec": {
-            "updates": ["shop-1-2-b"], "haltOn": {"url": prometheus, "query": query}}})
+        kubectl.apply(
+            API
+            | {
+                "kind": "FleetRollout",
+                "spec": {"updates": ["shop-1-2-b"], "haltOn": {"url": prometheus, "query": query}},
+            }
+        )
         eventually(observe, (phase, wave, text))
 
     expect("up", "Progressing", 0, "has no public address")

@@ -18,8 +18,13 @@ class Managers:
     def apply(self, manager: str, body: dict, force: bool = False) -> dict:
         resource = self._client.resources.get(api_version=body["apiVersion"], kind=body["kind"])
         return self._client.server_side_apply(
-            resource, body=body, name=body["metadata"]["name"], namespace=self._namespace, field_manager=manager,
-            force_conflicts=force).to_dict()
+            resource,
+            body=body,
+            name=body["metadata"]["name"],
+            namespace=self._namespace,
+            field_manager=manager,
+            force_conflicts=force,
+        ).to_dict()
 
     def conflicts(self, manager: str, body: dict) -> list:
         """Expects the apply to conflict, and returns the causes: each field, with the message about its owner."""
@@ -55,12 +60,15 @@ def test_conflicts_name_every_owner(managers):
     managers.apply("ada", config_map("site", {"a": "1", "shared": "0"}))
     managers.apply("bob", config_map("site", {"b": "2", "shared": "0"}))
     assert managers.conflicts("eve", config_map("site", {"a": "9", "b": "9", "shared": "9"})) == [
-        (".data.a", 'conflict with "ada"'), (".data.b", 'conflict with "bob"'), (".data.shared", 'conflict with "ada"'),
+        (".data.a", 'conflict with "ada"'),
+        (".data.b", 'conflict with "bob"'),
+        (".data.shared", 'conflict with "ada"'),
         (".data.shared", 'conflict with "bob"'),
     ]
     # A co-owner cannot change a shared field either.
     assert managers.conflicts("ada", config_map("site", {"a": "1", "shared": "9"})) == [
-        (".data.shared", 'conflict with "bob"')]
+        (".data.shared", 'conflict with "bob"')
+    ]
 
 
 def test_force_transfers_ownership(managers):
@@ -70,7 +78,8 @@ def test_force_transfers_ownership(managers):
     assert found["data"] == {"a": "9", "more": "1"}
     assert (fields(found, "ada"), fields(found, "bob"), fields(found, "eve")) == ({"more"}, set(), {"a"})
     assert managers.conflicts("ada", config_map("site", {"a": "1", "more": "1"})) == [
-        (".data.a", 'conflict with "eve"')]
+        (".data.a", 'conflict with "eve"')
+    ]
 
 
 def test_fields_without_an_owner_are_removed(managers):
@@ -94,6 +103,7 @@ def test_other_writers_own_fields_too(managers, api, namespace):
 
 def test_lists_are_merged_by_their_keys(managers):
     """Finalizers are a set, and owner references a map by UID: each manager has its own items."""
+
     def owner(name: str) -> dict:
         return {"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": f"uid-{name}"}
 
@@ -112,7 +122,8 @@ def test_the_status_has_its_own_managers(managers, connection, namespace):
     found["status"] = {"agentVersion": "1.0.0"}
     custom = client.CustomObjectsApi(connection)
     found = custom.replace_namespaced_custom_object_status(
-        "corbel.dev", "v1alpha1", namespace, "edgehosts", "edge", found, field_manager="ada")
+        "corbel.dev", "v1alpha1", namespace, "edgehosts", "edge", found, field_manager="ada"
+    )
     owners = [(entry["operation"], entry.get("subresource")) for entry in found["metadata"]["managedFields"]]
     assert owners == [("Apply", None), ("Update", "status")]
 
@@ -122,8 +133,14 @@ def test_a_scaler_owns_the_replicas(managers, connection, namespace):
     managers.apply("ada", machine_deployment("pool", replicas=1))
     custom = client.CustomObjectsApi(connection)
     custom.patch_namespaced_custom_object_scale(
-        "cluster.x-k8s.io", "v1beta2", namespace, "machinedeployments", "pool", {"spec": {"replicas": 3}},
-        field_manager="scaler")
+        "cluster.x-k8s.io",
+        "v1beta2",
+        namespace,
+        "machinedeployments",
+        "pool",
+        {"spec": {"replicas": 3}},
+        field_manager="scaler",
+    )
     [(field, message)] = managers.conflicts("ada", machine_deployment("pool", replicas=1))
     assert field == ".spec.replicas" and message.startswith('conflict with "scaler"')
     without_replicas = machine_deployment("pool", replicas=1)

@@ -36,6 +36,7 @@ def example(hub, namespace, tmp_path):
 @pytest.fixture
 def configured(hub, namespace, tmp_path):
     """A function that makes one module the whole configuration, and keeps the state."""
+
     def configure(kind: str, kubeconfig=hub.kubeconfig, **inputs) -> Tofu:
         tofu = Tofu(tmp_path)
         tofu.configure(kubeconfig, module={kind: tofu.module(kind, namespace=namespace, **inputs)})
@@ -57,8 +58,19 @@ def edit(path, old: str, new: str):
 
 def register(hub, name: str, token: str):
     signing_request = run(
-        "openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc",
-        "-keyout", "/dev/null", "-subj", f"/CN={name}")
+        "openssl",
+        "req",
+        "-new",
+        "-newkey",
+        "ec",
+        "-pkeyopt",
+        "ec_paramgen_curve:P-256",
+        "-noenc",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        f"/CN={name}",
+    )
     body = json.dumps({"name": name, "signingRequest": signing_request, "token": token}).encode()
     url = f"{hub.url}/registration/v1alpha1/hosts"
     request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
@@ -104,7 +116,8 @@ def test_import_and_drift(example, new_kubectl, namespace):
     profile = 'module.profile["infrastructure"].kubernetes_manifest.this'
     imports = [
         {"to": address, "id": f"apiVersion=corbel.dev/v1alpha1,kind={kind},namespace={namespace},name={name}"}
-        for address, kind, name in [(profile, "ClusterProfile", "infrastructure"), (CLUSTER, "EdgeCluster", "shop-1")]]
+        for address, kind, name in [(profile, "ClusterProfile", "infrastructure"), (CLUSTER, "EdgeCluster", "shop-1")]
+    ]
     (example.directory / "import.tf.json").write_text(json.dumps({"import": imports}))
     example.apply()
     after = new_kubectl.json("get", "edgecluster", "shop-1")
@@ -122,19 +135,34 @@ FIRST_LAYER = LAYER | {"name": "db", "pack": {"name": "db", "version": "1.0.0"},
 PROBE = {"name": "a", "object": {"apiVersion": "v1", "kind": "Pod", "path": "misplaced"}}
 WINDOWS = [{"start": "02:00", "duration": "90m"}]
 VERSIONS = {
-    "cluster": ("EdgeCluster", [
-        SPEC,
-        SPEC | {"pools": [POOL | {"taints": []}, WORKERS], "variables": {"a": "1"},
-                "update": {"timeZone": "Europe/Berlin", "windows": WINDOWS}},
-        SPEC | {"update": {"timeZone": "Asia/Tokyo", "windows": WINDOWS}},
-        SPEC | {"profiles": [{"name": "base", "version": "latest"}], "update": {"approval": "Automatic"}},
-        SPEC]),
-    "profile": ("ClusterProfile", [
-        PROFILE,
-        PROFILE | {"layers": [FIRST_LAYER, LAYER],
-                   "variables": [{"name": "a", "default": "text"}, {"name": "b", "format": "number", "default": 1}]},
-        PROFILE | {"variables": [{"name": "b", "format": "number", "default": 1}]},
-        PROFILE]),
+    "cluster": (
+        "EdgeCluster",
+        [
+            SPEC,
+            SPEC
+            | {
+                "pools": [POOL | {"taints": []}, WORKERS],
+                "variables": {"a": "1"},
+                "update": {"timeZone": "Europe/Berlin", "windows": WINDOWS},
+            },
+            SPEC | {"update": {"timeZone": "Asia/Tokyo", "windows": WINDOWS}},
+            SPEC | {"profiles": [{"name": "base", "version": "latest"}], "update": {"approval": "Automatic"}},
+            SPEC,
+        ],
+    ),
+    "profile": (
+        "ClusterProfile",
+        [
+            PROFILE,
+            PROFILE
+            | {
+                "layers": [FIRST_LAYER, LAYER],
+                "variables": [{"name": "a", "default": "text"}, {"name": "b", "format": "number", "default": 1}],
+            },
+            PROFILE | {"variables": [{"name": "b", "format": "number", "default": 1}]},
+            PROFILE,
+        ],
+    ),
 }
 
 
@@ -152,9 +180,17 @@ def test_fields_are_added_and_removed_in_place(configured, new_kubectl, module):
 
 def test_a_provider(configured, new_kubectl):
     template = {"image": "system", "network": "site"}
-    pools = [{"name": "main", "role": "control-plane", "replicas": 1, "machineTemplate": template},
-             {"name": "workers", "role": "worker", "minReplicas": 0, "maxReplicas": 3, "machineTemplate": template,
-              "autoscaling": {}}]
+    pools = [
+        {"name": "main", "role": "control-plane", "replicas": 1, "machineTemplate": template},
+        {
+            "name": "workers",
+            "role": "worker",
+            "minReplicas": 0,
+            "maxReplicas": 3,
+            "machineTemplate": template,
+            "autoscaling": {},
+        },
+    ]
     infrastructure = {"provider": "Webhook", "endpoint": "https://127.0.0.1:1", "credentialsFrom": {"name": "lab"}}
     spec = SPEC | {"pools": pools, "infrastructure": infrastructure}
     expected = stored(new_kubectl, "EdgeCluster", spec)
@@ -173,13 +209,18 @@ def test_a_profile_in_use_is_replaced(hub, new_kubectl, namespace, tmp_path):
     spec = SPEC | {
         "profiles": [*SPEC["profiles"], "${module.profile.reference}"],
         "update": {"timeZone": None, "drainTimeout": None},
-        "variables": {"unset": None, "late": "${terraform_data.late.output}"}}
+        "variables": {"unset": None, "late": "${terraform_data.late.output}"},
+    }
     profile = PROFILE | {"profileName": "web", "version": "${var.release}"}
     tofu.configure(
-        hub.kubeconfig, variable={"release": {"default": "1.1.0"}},
+        hub.kubeconfig,
+        variable={"release": {"default": "1.1.0"}},
         resource={"terraform_data": {"late": {"input": "${var.release}"}}},
-        module={"profile": tofu.module("profile", namespace=namespace, name="web-${var.release}", spec=profile),
-                "cluster": tofu.module("cluster", namespace=namespace, name="a", spec=spec)})
+        module={
+            "profile": tofu.module("profile", namespace=namespace, name="web-${var.release}", spec=profile),
+            "cluster": tofu.module("cluster", namespace=namespace, name="a", spec=spec),
+        },
+    )
     tofu.apply("-var=release=1.0.0")
     in_use = "--for=jsonpath={.metadata.finalizers[0]}=corbel.dev/used-by-cluster"
     new_kubectl("wait", in_use, "clusterprofile/web-1.0.0")
@@ -200,13 +241,16 @@ def test_a_new_object_with_defaults_fails_once(configured):
     assert tofu.plan() == {}
 
 
-@pytest.mark.parametrize("module, inputs, field", [
-    ("cluster", {"name": "a", "spec": SPEC | {"pools": [POOL | {"spare": ["host-2"]}]}}, "pools.0.spare"),
-    ("cluster", {"name": "a", "spec": SPEC | {"update": {"window": WINDOWS}}}, "window"),
-    ("profile", {"name": "a", "spec": PROFILE | {"layers": [LAYER | {"readyToProceed": [PROBE]}]}}, "object.path"),
-    ("registration-token", {"spec": {"expires": EXPIRES, "max_uses": 1}}, "max_uses"),
-    ("registration-token", {"spec": {"expires": EXPIRES, "secretDigest": 64 * "0"}}, "secretDigest"),
-])
+@pytest.mark.parametrize(
+    "module, inputs, field",
+    [
+        ("cluster", {"name": "a", "spec": SPEC | {"pools": [POOL | {"spare": ["host-2"]}]}}, "pools.0.spare"),
+        ("cluster", {"name": "a", "spec": SPEC | {"update": {"window": WINDOWS}}}, "window"),
+        ("profile", {"name": "a", "spec": PROFILE | {"layers": [LAYER | {"readyToProceed": [PROBE]}]}}, "object.path"),
+        ("registration-token", {"spec": {"expires": EXPIRES, "max_uses": 1}}, "max_uses"),
+        ("registration-token", {"spec": {"expires": EXPIRES, "secretDigest": 64 * "0"}}, "secretDigest"),
+    ],
+)
 def test_no_input_is_ignored(configured, module, inputs, field):
     tofu = configured(module, **inputs)
     with pytest.raises(LabError, match=field):
@@ -215,10 +259,13 @@ def test_no_input_is_ignored(configured, module, inputs, field):
 
 def test_a_timeout_does_not_replace_the_cluster(hub, namespace, tmp_path):
     tofu = Tofu(tmp_path)
-    tofu.configure(hub.kubeconfig, module={
-        "cluster": tofu.module("cluster", namespace=namespace, name="a", spec=SPEC),
-        "wait": tofu.module("wait", cluster="${module.cluster.id}", kubeconfig=str(hub.kubeconfig), timeout="5s"),
-    })
+    tofu.configure(
+        hub.kubeconfig,
+        module={
+            "cluster": tofu.module("cluster", namespace=namespace, name="a", spec=SPEC),
+            "wait": tofu.module("wait", cluster="${module.cluster.id}", kubeconfig=str(hub.kubeconfig), timeout="5s"),
+        },
+    )
     with pytest.raises(LabError, match=r"timed\s+out\s+waiting"):
         tofu.apply()
     assert tofu.plan() == {"module.wait.terraform_data.ready": "replace"}

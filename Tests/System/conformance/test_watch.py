@@ -15,7 +15,8 @@ class Stream:
     def __init__(self, api: client.CoreV1Api, namespace: str, **parameters):
         # A test that waits for a missing event fails after a minute.
         self._response = api.list_namespaced_config_map(
-            namespace, watch=True, _preload_content=False, _request_timeout=60, **parameters)
+            namespace, watch=True, _preload_content=False, _request_timeout=60, **parameters
+        )
         self._lines = iter(self._response.readline, b"")
 
     def event(self) -> tuple:
@@ -37,8 +38,7 @@ class Stream:
 def test_a_streamed_list_ends_with_a_bookmark(api, namespace):
     """Informers of client-go do this instead of listing if the server supports it."""
     created = [api.create_namespaced_config_map(namespace, config_map(name, {})) for name in "ab"]
-    streamed = dict(
-        send_initial_events=True, resource_version_match="NotOlderThan", allow_watch_bookmarks=True)
+    streamed = dict(send_initial_events=True, resource_version_match="NotOlderThan", allow_watch_bookmarks=True)
     with Stream(api, namespace, **streamed) as stream:
         assert stream.names(2) == [("ADDED", "a"), ("ADDED", "b")]
         kind, bookmark = stream.event()
@@ -89,12 +89,15 @@ def test_a_watch_ends_after_its_timeout(api, namespace):
             stream.event()
 
 
-@pytest.mark.parametrize("parameters, words", [
-    (dict(resource_version_match="Exact"), "resourceVersionMatch is forbidden unless resourceVersion is provided"),
-    (dict(resource_version="0", resource_version_match="Exact"), "resourceVersionMatch"),
-    (dict(resource_version="soon"), "resourceVersion"),
-    (dict(send_initial_events=True), "sendInitialEvents is forbidden for list"),
-])
+@pytest.mark.parametrize(
+    "parameters, words",
+    [
+        (dict(resource_version_match="Exact"), "resourceVersionMatch is forbidden unless resourceVersion is provided"),
+        (dict(resource_version="0", resource_version_match="Exact"), "resourceVersionMatch"),
+        (dict(resource_version="soon"), "resourceVersion"),
+        (dict(send_initial_events=True), "sendInitialEvents is forbidden for list"),
+    ],
+)
 def test_contradictory_parameters(api, namespace, parameters, words):
     with pytest.raises(ApiException) as raised:
         api.list_namespaced_config_map(namespace, **parameters)

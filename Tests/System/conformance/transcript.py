@@ -45,18 +45,27 @@ class Server:
         self._session.cert = (file("client-certificate"), file("client-key"))
 
     def send(
-        self, method: str, path: str, body: Any = None, content_type: str = "application/json",
-        accept: str = "application/json", **query,
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        content_type: str = "application/json",
+        accept: str = "application/json",
+        **query,
     ) -> requests.Response:
         """A `body` that is a string is sent as it is."""
         # The servers' administrators have different names, which some objects record.
         headers = {
-            "Accept": accept, "Content-Type": content_type, "User-Agent": "test",
-            "Impersonate-User": "ada", "Impersonate-Group": "system:masters",
+            "Accept": accept,
+            "Content-Type": content_type,
+            "User-Agent": "test",
+            "Impersonate-User": "ada",
+            "Impersonate-Group": "system:masters",
         }
         data = body if body is None or isinstance(body, str) else json.dumps(body)
         return self._session.request(
-            method, self._url + path, params=query, data=data, headers=headers, stream=True, timeout=TIMEOUT_SECONDS)
+            method, self._url + path, params=query, data=data, headers=headers, stream=True, timeout=TIMEOUT_SECONDS
+        )
 
     def wait_for(self, path: str, condition: Callable[[requests.Response], bool]):
         deadline = time.monotonic() + TIMEOUT_SECONDS

@@ -94,8 +94,9 @@ class APIServer:
                     self._resources[api_version, resource["kind"]] = resource
         return self._resources.get((api_version, kind))
 
-    def _request(self, method: str, path: str, body: dict | None = None,
-                 content_type: str = "application/apply-patch+yaml") -> tuple[int, dict]:
+    def _request(
+        self, method: str, path: str, body: dict | None = None, content_type: str = "application/apply-patch+yaml"
+    ) -> tuple[int, dict]:
         headers = {"Content-Type": content_type} if body else {}
         self._connection.request(method, path, body and json.dumps(body, ensure_ascii=False).encode(), headers)
         response = self._connection.getresponse()

@@ -56,11 +56,15 @@ def deployed(releases: list[Release]) -> tuple[Objects, Objects | Failure]:
 
     Returns their objects after each of the two, with the hooks other than tests. Hooks do not run, because the server
     has no nodes."""
+
     def deploy(releases: list[Release], *command: str) -> Objects:
         objects = {}
         for release in releases:
-            result = json.loads(release.helm(
-                *command, "--kubeconfig", plane.kubeconfig, "--no-hooks", "--take-ownership", "--output", "json"))
+            result = json.loads(
+                release.helm(
+                    *command, "--kubeconfig", plane.kubeconfig, "--no-hooks", "--take-ownership", "--output", "json"
+                )
+            )
             hooks = [hook["manifest"] for hook in result.get("hooks") or [] if "test" not in hook["events"]]
             objects |= parsed("\n---\n".join([result.get("manifest", ""), *hooks]))
         return objects
@@ -104,21 +108,28 @@ def is_intended(kind: str, path: tuple) -> bool:
 
 def compare(releases: list[Release], expected: Objects, rendered: list[dict], kubernetes: str, has_manifests: bool):
     """Raises a Failure unless Corbel's objects are Helm's, apart from what the charts generate anew in each run."""
-    runs = [parsed("\n---\n".join(release.helm("template", "--kube-version", kubernetes) for release in releases))
-            for _ in range(2)]
+    runs = [
+        parsed("\n---\n".join(release.helm("template", "--kube-version", kubernetes) for release in releases))
+        for _ in range(2)
+    ]
     actual, found = by_name(rendered), []
     # A name that only one run has is random.
     random_kinds = {kind for kind, _ in runs[0].keys() ^ runs[1].keys()}
     for (kind, name), item in expected.items():
         if (kind, name) in actual:
             generated = set(differences(runs[0].get((kind, name)), runs[1].get((kind, name))))
-            found += [f"{kind} {name} differs in {'.'.join(map(str, path))}"
-                      for path in differences(item, actual[kind, name])
-                      if path not in generated and not is_intended(kind, path)]
+            found += [
+                f"{kind} {name} differs in {'.'.join(map(str, path))}"
+                for path in differences(item, actual[kind, name])
+                if path not in generated and not is_intended(kind, path)
+            ]
         elif kind not in random_kinds and UNKNOWN not in name:
             found.append(f"{kind} {name} is missing")
     if not has_manifests:
-        found += [f"Helm has no {kind} {name}" for kind, name in sorted(actual.keys() - expected.keys())
-                  if kind not in (*UNREPORTED, *random_kinds)]
+        found += [
+            f"Helm has no {kind} {name}"
+            for kind, name in sorted(actual.keys() - expected.keys())
+            if kind not in (*UNREPORTED, *random_kinds)
+        ]
     if found:
         raise Failure("comparison", found[0] + (f" (and {len(found) - 1} more)" if found[1:] else ""))

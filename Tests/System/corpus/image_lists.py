@@ -40,22 +40,32 @@ def portworx(text: str) -> list[str]:
 
 # By NAME-VERSION of the pack.
 LISTS = {
-    "kubevirt-1.6.3": ImageList(f"{RAW}/kubevirt/kubevirt/v1.6.3/hack/bazel-push-images.sh", kubevirt, {
-        "-demo:|/example-|conformance|vm-killer|disks-images-provider|winrmcli": "tests and demonstrations",
-        "-container-disk:": "disks, which a virtual machine names",
-        "/network-": "network plugins, which the KubeVirt resource would name",
-    }),
-    "longhorn-1.10.1": ImageList(f"{RAW}/longhorn/longhorn/v1.10.1/deploy/longhorn-images.txt", unused={
-        "longhorn-cli": "only for the command longhornctl",
-    }),
+    "kubevirt-1.6.3": ImageList(
+        f"{RAW}/kubevirt/kubevirt/v1.6.3/hack/bazel-push-images.sh",
+        kubevirt,
+        {
+            "-demo:|/example-|conformance|vm-killer|disks-images-provider|winrmcli": "tests and demonstrations",
+            "-container-disk:": "disks, which a virtual machine names",
+            "/network-": "network plugins, which the KubeVirt resource would name",
+        },
+    ),
+    "longhorn-1.10.1": ImageList(
+        f"{RAW}/longhorn/longhorn/v1.10.1/deploy/longhorn-images.txt",
+        unused={"longhorn-cli": "only for the command longhornctl"},
+    ),
     "portworx-8.0.0": ImageList("https://install.portworx.com/3.5.0/version?kbver=1.33.6&opver=25.5.0", portworx),
-    "rook-ceph-v1.18.8": ImageList(f"{RAW}/rook/rook/v1.18.8/deploy/examples/images.txt", unused={
-        "/cosi:|objectstorage": "the example has no object store",
-    }),
-    "tigera-operator-v3.31.2": ImageList(f"{RAW}/tigera/operator/v1.40.2/pkg/components/calico.go", calico, {
-        "-windows:|-fips$": "other platforms",
-        "goldmane|whisker|guardian|/envoy-|key-cert-provisioner": "features that the example does not enable",
-    }),
+    "rook-ceph-v1.18.8": ImageList(
+        f"{RAW}/rook/rook/v1.18.8/deploy/examples/images.txt",
+        unused={"/cosi:|objectstorage": "the example has no object store"},
+    ),
+    "tigera-operator-v3.31.2": ImageList(
+        f"{RAW}/tigera/operator/v1.40.2/pkg/components/calico.go",
+        calico,
+        {
+            "-windows:|-fips$": "other platforms",
+            "goldmane|whisker|guardian|/envoy-|key-cert-provisioner": "features that the example does not enable",
+        },
+    ),
 }
 
 

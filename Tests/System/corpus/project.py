@@ -34,8 +34,10 @@ class Project:
     def __init__(self, hub: Hub):
         self._hub = hub
 
-    def corbel(self, *arguments, objects: list[dict] = [], code: int = 0) -> dict:
+    def corbel(self, *arguments, objects: list[dict] = None, code: int = 0) -> dict:
         """Returns the output of a command that reads `objects` from its input, and exits with `code`."""
+        if objects is None:
+            objects = []
         command = [self._hub.program, *arguments, "--kubeconfig", self._hub.kubeconfig, "-o", "json"]
         text = "\n".join(map(json.dumps, objects))
         try:
@@ -90,8 +92,11 @@ class Project:
 
     def _request(self, path: str, patch: dict | None = None) -> dict:
         request = urllib.request.Request(
-            self._hub.url + path, patch and json.dumps(patch).encode(), method="PATCH" if patch else "GET",
-            headers={"Authorization": f"Bearer {self._hub.token()}", "Content-Type": "application/merge-patch+json"})
+            self._hub.url + path,
+            patch and json.dumps(patch).encode(),
+            method="PATCH" if patch else "GET",
+            headers={"Authorization": f"Bearer {self._hub.token()}", "Content-Type": "application/merge-patch+json"},
+        )
         with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=self._hub.ca)) as response:
             return json.load(response)
 

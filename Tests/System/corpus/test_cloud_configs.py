@@ -70,5 +70,6 @@ def report(title: str, documents: dict[str, str]) -> str:
 def test_cloud_configs():
     totals = [
         report("cloud-configs of CanvOS", cloud_configs(Path(os.environ["CANVOS"]))),
-        report("stages of kairos-docs", stages(Path(os.environ["KAIROS_DOCS"])))]
+        report("stages of kairos-docs", stages(Path(os.environ["KAIROS_DOCS"]))),
+    ]
     print("", *totals, sep="\n")

@@ -37,14 +37,18 @@ class PalettePack:
         found = []
         for dependency in (self.description.get("constraints") or {}).get("dependencies") or []:
             suitable = [
-                pack for pack in corpus
-                if pack.description["name"] == dependency["packName"] and dependency.get("type") == "required"
-                and numbers(pack.description["version"]) >= numbers(dependency.get("minVersion") or "")]
+                pack
+                for pack in corpus
+                if pack.description["name"] == dependency["packName"]
+                and dependency.get("type") == "required"
+                and numbers(pack.description["version"]) >= numbers(dependency.get("minVersion") or "")
+            ]
             found += sorted(suitable, key=lambda pack: numbers(pack.description["version"]))[:1]
         return found
 
     def releases(self) -> list[Release]:
         """Returns the pack's charts with the names and values that Palette gives them."""
+
         def expanded(macro: re.Match) -> str:
             return "example" if VARIABLE.search(macro[0]) else helm_comparison.UNKNOWN
 
@@ -59,10 +63,15 @@ class PalettePack:
                 chart = yaml.safe_load(archive.extractfile(description))["name"]
             name = settings.get("releaseNameOverride") or {}
             name = name.get(chart) if isinstance(name, dict) else name
-            releases.append(Release(
-                name or (pack if pack == chart else f"{pack}-{chart}")[:53].rstrip("-."),
-                settings.get("namespace") or "default", self.directory / path,
-                (values.get("charts") or {}).get(chart) or {}, (pack, chart)))
+            releases.append(
+                Release(
+                    name or (pack if pack == chart else f"{pack}-{chart}")[:53].rstrip("-."),
+                    settings.get("namespace") or "default",
+                    self.directory / path,
+                    (values.get("charts") or {}).get(chart) or {},
+                    (pack, chart),
+                )
+            )
         return releases
 
 
@@ -72,6 +81,7 @@ def numbers(version: str) -> list[int]:
 
 def push(packs: list[PalettePack], project: Project, kubernetes: str) -> list[dict]:
     """Pushes the packs, and returns the objects of a cluster that has them on top of empty base layers."""
+
     def layer(name: str, kind: str, version: str) -> dict:
         return {"name": name, "type": kind, "pack": {"name": name, "version": version}}
 
@@ -92,16 +102,21 @@ def push(packs: list[PalettePack], project: Project, kubernetes: str) -> list[di
     }
     return [
         *(manifest("Pack", item["name"], {**item["pack"], "layer": item["type"]}) for item in base),
-        manifest("ClusterProfile", "corpus", profile), manifest("EdgeHost", "host", {}),
-        manifest("EdgeCluster", "site", cluster)]
+        manifest("ClusterProfile", "corpus", profile),
+        manifest("EdgeHost", "host", {}),
+        manifest("EdgeCluster", "site", cluster),
+    ]
 
 
 def change(objects: list[dict], releases: list[Release]):
     """Gives each chart in the profile the value that its release gets in the upgrade."""
     profile = next(item for item in objects if item["kind"] == "ClusterProfile")
     for layer in profile["spec"]["layers"]:
-        charts = {release.place[1]: {"global": helm_comparison.CHANGE}
-                  for release in releases if release.place[0] == layer["pack"]["name"]}
+        charts = {
+            release.place[1]: {"global": helm_comparison.CHANGE}
+            for release in releases
+            if release.place[0] == layer["pack"]["name"]
+        }
         if charts:
             layer["values"] = json.dumps({"charts": charts})
 

@@ -16,9 +16,27 @@ SCENARIOS = {
 }
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
-    "bad-settings", "certificate-renewal", "cis", "damaged-files", "etcd-full", "forecasts", "kubernetes-upgrade",
-    "kubernetes-upgrade-broken", "quickstart", "reference-site", "rehearsal", "repair", "restore", "rotate-ca",
-    "site-operations", "site-properties", "snapshots", "soak", "storage-gates", "system-pod-failure", "update-kinds",
+    "bad-settings",
+    "certificate-renewal",
+    "cis",
+    "damaged-files",
+    "etcd-full",
+    "forecasts",
+    "kubernetes-upgrade",
+    "kubernetes-upgrade-broken",
+    "quickstart",
+    "reference-site",
+    "rehearsal",
+    "repair",
+    "restore",
+    "rotate-ca",
+    "site-operations",
+    "site-properties",
+    "snapshots",
+    "soak",
+    "storage-gates",
+    "system-pod-failure",
+    "update-kinds",
     "without-kube-proxy",
 }
 
@@ -39,7 +57,9 @@ def select(names: list[str]) -> list[str]:
 def describe(name: str) -> dict:
     module = SCENARIOS[name]
     return {
-        "name": name, "onRequest": getattr(module, "ON_REQUEST", False), "isSmall": getattr(module, "IS_SMALL", False),
+        "name": name,
+        "onRequest": getattr(module, "ON_REQUEST", False),
+        "isSmall": getattr(module, "IS_SMALL", False),
         "blocker": module.blocker() if hasattr(module, "blocker") else "",
     }
 

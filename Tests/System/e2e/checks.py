@@ -114,6 +114,7 @@ def expect_spread(test: Scenario):
     """Expects that a new cluster of several hosts does not run its replicas on the first host alone.
 
     Spreading ends some of the first pods, so call this before counting restarts."""
+
     def is_spread(namespace: str, selector: str):
         pods = test.lab.site.items(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}")
         nodes = [pod["spec"]["nodeName"] for pod in pods if is_ready(pod)]
@@ -123,8 +124,10 @@ def expect_spread(test: Scenario):
     if distribution.IS_KUBEADM:
         test.expect("CoreDNS runs on several hosts", lambda: is_spread("kube-system", "k8s-app%3Dkube-dns"))
     budget = "/apis/policy/v1/namespaces/kube-system/poddisruptionbudgets/corbel-coredns"
-    test.expect("the budget of CoreDNS allows one disruption",
-                lambda: (field(test.lab.site.get(budget), "status", "disruptionsAllowed") == 1, ""))
+    test.expect(
+        "the budget of CoreDNS allows one disruption",
+        lambda: (field(test.lab.site.get(budget), "status", "disruptionsAllowed") == 1, ""),
+    )
     expect_no_terminating_pod(test)
 
 
@@ -138,10 +141,12 @@ def expect_no_terminating_pod(test: Scenario):
 
 def expect_rejoined(test: Scenario, hosts: list[Host]):
     """Expects that the nodes are Ready and schedulable in their current boot: a Node keeps the status of the last."""
+
     def rejoined():
         boots = {
             name(node): node["status"]["nodeInfo"]["bootID"]
-            for node in test.lab.nodes() if is_ready(node) and not node["spec"].get("unschedulable")
+            for node in test.lab.nodes()
+            if is_ready(node) and not node["spec"].get("unschedulable")
         }
         missing = [host for host in hosts if boots.get(host.name) != boot_id(host)]
         return not missing, f"waiting for {missing}" if missing else ""
@@ -166,7 +171,9 @@ def expect_rolled_back(test: Scenario, update: dict, digest: str, boots: str = "
     reverted = [entry for entry in entries if entry["phase"] == "Reverted" and entry.get("cause") == "Host"]
     test.require("one host has rolled back, by a fault of its own", len(reverted) == 1, reverted or entries)
     host = test.lab.hosts[reverted[0]["name"]]
-    test.check(f"{host.name} has booted the new OS image once, then the previous one", slots(host) == boots, slots(host))
+    test.check(
+        f"{host.name} has booted the new OS image once, then the previous one", slots(host) == boots, slots(host)
+    )
     expect_rejoined(test, [host])
     marks = failed_images(test)
     test.check(f"only {host.name} has marked the system as failed", marks == {host.name: [f"sha256:{digest}"]}, marks)

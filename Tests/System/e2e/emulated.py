@@ -49,12 +49,15 @@ def machine(lab: Lab, system: systems.System, installs: bool = False) -> Iterato
         lab.hub.corbel("image", "disk", *source, "--size", str(DISK_GIB), "--out", disk, input=_user_data(lab))
     run("ip", "tuntap", "add", NAME, "mode", "tap")
     run("ip", "link", "set", NAME, "master", network.BRIDGE, "up")
-    command = f"""
+    command = (
+        f"""
         qemu-system-x86_64 -machine pc,graphics=off -cpu Nehalem -smp 2 -m 4096 -nodefaults -display none
         -accel {os.environ.get("ACCELERATOR", "tcg")}
         -device virtio-rng-pci -netdev tap,id=net,ifname={NAME},script=no,downscript=no
         -device virtio-net-pci,netdev=net,romfile=,mac={network.mac_address(2)} -boot order=cd
-    """.split() + ["-drive", f"if=virtio,format=raw,cache=unsafe,file={disk}", "-serial", f"file:{console}"]
+    """.split()
+        + ["-drive", f"if=virtio,format=raw,cache=unsafe,file={disk}", "-serial", f"file:{console}"]
+    )
     with subprocess.Popen(command + ["-cdrom", iso] * installs) as qemu:
         try:
             yield console
@@ -76,7 +79,9 @@ def check_upgraded(test: Scenario, console: Path, system: systems.System):
 def _user_data(lab: Lab) -> str:
     hub = {"url": lab.hub.url, "ca": lab.hub.ca.read_text(), "token": lab.hub.corbel("token", "create").strip()}
     port = {"name": "eth0", "addresses": [f"{network.host_address(2)}/24"]}
-    return json.dumps({
-        "corbel": {"name": NAME, "hub": hub, "site": {"interfaces": [port]}},
-        "install": {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}},
-    })
+    return json.dumps(
+        {
+            "corbel": {"name": NAME, "hub": hub, "site": {"interfaces": [port]}},
+            "install": {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}},
+        }
+    )

@@ -19,9 +19,21 @@ def etcdctl(host: Host, *words: str, **options):
 def run(host: Host, *words: str, **options) -> str:
     """For the commands of etcdctl that print no JSON."""
     return host.run(
-        "etcdctl", "--endpoints", f"https://{host.address}:2379", "--cacert", f"{PKI}/{CA}.crt",
-        "--cert", f"{PKI}/{CLIENT}.crt", "--key", f"{PKI}/{CLIENT}.key",
-        "--write-out", "json", *words, timeout=30, **options)
+        "etcdctl",
+        "--endpoints",
+        f"https://{host.address}:2379",
+        "--cacert",
+        f"{PKI}/{CA}.crt",
+        "--cert",
+        f"{PKI}/{CLIENT}.crt",
+        "--key",
+        f"{PKI}/{CLIENT}.key",
+        "--write-out",
+        "json",
+        *words,
+        timeout=30,
+        **options,
+    )
 
 
 def expect_members(test: Scenario, hosts: list[Host]):
@@ -47,6 +59,20 @@ def _host(member: dict) -> str:
 
 
 def _are_in_dqlite(hosts: list[Host]):
-    lines = hosts[0].run("/run/corbel-kubernetes/active/usr/bin/dqlite", "-s", f"file://{DQLITE}.yaml",
-                         "-c", f"{DQLITE}.crt", "-k", f"{DQLITE}.key", "k8s", ".cluster", timeout=30).split()
+    lines = (
+        hosts[0]
+        .run(
+            "/run/corbel-kubernetes/active/usr/bin/dqlite",
+            "-s",
+            f"file://{DQLITE}.yaml",
+            "-c",
+            f"{DQLITE}.crt",
+            "-k",
+            f"{DQLITE}.key",
+            "k8s",
+            ".cluster",
+            timeout=30,
+        )
+        .split()
+    )
     return {line.split("|")[1] for line in lines} == {f"{host.address}:9000" for host in hosts}, lines

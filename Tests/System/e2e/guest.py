@@ -10,8 +10,16 @@ from corbel_dev.lab.shell import run
 IMAGE = "corbel.dev/lab/guest:1.0.0"
 #: The colour with which the guest fills its screen.
 GREEN = "0,168,0"
-MODULES = ["virtio", "virtio_ring", "virtio_pci_modern_dev", "virtio_pci_legacy_dev", "virtio_pci", "failover",
-           "net_failover", "virtio_net"]
+MODULES = [
+    "virtio",
+    "virtio_ring",
+    "virtio_pci_modern_dev",
+    "virtio_pci_legacy_dev",
+    "virtio_pci",
+    "failover",
+    "net_failover",
+    "virtio_net",
+]
 # The addresses are those that KubeVirt's binding `masquerade` gives every guest.
 INIT = f"""\
 #!/bin/busybox sh

@@ -22,5 +22,6 @@ class StorageFiles:
         found = {host: host.run("cat", *self._paths) for host in self._contents}
         lines = "".join(found.values()).splitlines()
         is_kept = found == self._contents and len(set(lines)) == len(lines)
-        test.check("each host has kept its storage files, and its own iSCSI and NVMe names", is_kept,
-                   "" if is_kept else found)
+        test.check(
+            "each host has kept its storage files, and its own iSCSI and NVMe names", is_kept, "" if is_kept else found
+        )

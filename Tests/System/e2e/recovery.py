@@ -17,8 +17,19 @@ def create_application(test: Scenario) -> str:
     kubectl = test.lab.site.kubectl
     kubectl("create", "namespace", NAMESPACE)
     kubectl("-n", NAMESPACE, "create", "configmap", "prices", "--from-literal", "rye=4.20")
-    kubectl("-n", NAMESPACE, "create", "deployment", "oven", "--image", NGINX_IMAGE,
-            "--", "sh", "-c", "trap exit TERM QUIT; sleep 86400 & wait")
+    kubectl(
+        "-n",
+        NAMESPACE,
+        "create",
+        "deployment",
+        "oven",
+        "--image",
+        NGINX_IMAGE,
+        "--",
+        "sh",
+        "-c",
+        "trap exit TERM QUIT; sleep 86400 & wait",
+    )
     expect_running(test)
     return test.lab.site.get(PRICES)["metadata"]["uid"]
 
@@ -65,6 +76,7 @@ def phase(test: Scenario, restore: dict) -> tuple[str, str]:
 
 def expect_completed(test: Scenario, restore: dict, uid: str):
     """Expects that a restore completes, and brings back the application to the kubeconfig from before."""
+
     def completed():
         found, waits = phase(test, restore)
         return found == "Completed", waits

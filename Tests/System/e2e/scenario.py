@@ -165,6 +165,7 @@ class Scenario:
 
     def expect_phase(self, update: dict, phase: str = "Completed", seconds: float = ROLLOUT):
         """Waits until an update is in a phase. It does not wait for one that has halted or ended in another."""
+
         def is_in_phase():
             now = self.current(update)
             found = field(now, "status", "phase")
@@ -186,11 +187,15 @@ class Scenario:
             self.expect("requests reach the web application", lambda: (traffic.succeeded > 0, ""))
             yield
         self.check(
-            "no request to the web application fails", not traffic.failures,
-            "\n".join([f"{traffic.succeeded} succeeded", *traffic.failures[:20]]))
+            "no request to the web application fails",
+            not traffic.failures,
+            "\n".join([f"{traffic.succeeded} succeeded", *traffic.failures[:20]]),
+        )
         self.check(
-            f"the API's virtual IP is never unreachable for more than {API_GAP} s", traffic.longest_api_gap <= API_GAP,
-            f"at most {traffic.longest_api_gap:.1f} s, until {traffic.longest_api_gap_end}")
+            f"the API's virtual IP is never unreachable for more than {API_GAP} s",
+            traffic.longest_api_gap <= API_GAP,
+            f"at most {traffic.longest_api_gap:.1f} s, until {traffic.longest_api_gap_end}",
+        )
 
     def host_machines(self) -> dict[str, dict]:
         """Returns the HostMachines at the site, by the names of their hosts."""
@@ -200,6 +205,7 @@ class Scenario:
     def expect_system(self, hosts: list[Host], system: System, slot: str):
         """Expects that the hosts run a system from a slot, and have committed that slot."""
         for host in hosts:
+
             def runs():
                 slots = field(self.host_machines().get(host.name), "status", "slots", default={})
                 release = host.run("cat", "/usr/lib/os-release")

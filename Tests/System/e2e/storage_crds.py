@@ -11,8 +11,12 @@ from corbel_dev.lab.shell import LabError
 
 DIRECTORY = os.environ.get("CRDS")
 NAMES = {
-    "volumes.longhorn.io", "cephclusters.ceph.rook.io", "storageclusters.core.libopenstorage.org",
-    "storagenodes.core.libopenstorage.org", "volumesnapshots.snapshot.storage.k8s.io", "kubevirts.kubevirt.io",
+    "volumes.longhorn.io",
+    "cephclusters.ceph.rook.io",
+    "storageclusters.core.libopenstorage.org",
+    "storagenodes.core.libopenstorage.org",
+    "volumesnapshots.snapshot.storage.k8s.io",
+    "kubevirts.kubevirt.io",
     "virtualmachineinstances.kubevirt.io",
 }
 KUBEVIRT_CRD = """\
@@ -41,8 +45,10 @@ def load() -> list[dict]:
     texts += [_kubevirt_crd(kind, source) for kind in ["KubeVirt", "VirtualMachineInstance"]]
     documents = [document for text in texts for document in re.split(r"^---\s*$", text, flags=re.MULTILINE)]
     wanted = [
-        document for document in documents
-        if "\nkind: CustomResourceDefinition" in document and any(f"name: {crd}" in document for crd in NAMES)]
+        document
+        for document in documents
+        if "\nkind: CustomResourceDefinition" in document and any(f"name: {crd}" in document for crd in NAMES)
+    ]
     crds = [_parse(document) for document in wanted]
     if missing := NAMES - set(map(name, crds)):
         raise LabError(f"{DIRECTORY} lacks the CRDs {', '.join(sorted(missing))}")

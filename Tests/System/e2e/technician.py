@@ -40,10 +40,19 @@ def create_bundles(test: Scenario, releases: list[dict]) -> list[Path]:
     hub.publish(systems.kubernetes())
     hub.corbel("apply", "-f", PACKS / "bridge.yaml")
     push_image(hub, directory, containers.bridge_image())
-    hub.apply(resource("Pack", "sign-1.0.0", {
-        "name": "sign", "version": "1.0.0", "layer": "addon", "values": "city: none\n",
-        "manifests": [{"name": "sign", "content": SIGN}],
-    }))
+    hub.apply(
+        resource(
+            "Pack",
+            "sign-1.0.0",
+            {
+                "name": "sign",
+                "version": "1.0.0",
+                "layer": "addon",
+                "values": "city: none\n",
+                "manifests": [{"name": "sign", "content": SIGN}],
+            },
+        )
+    )
     for release in releases:
         hub.publish(systems.system(**release))
         hub.apply(profile(release["version"]))
@@ -55,17 +64,27 @@ def create_bundles(test: Scenario, releases: list[dict]) -> list[Path]:
 
 
 def profile(version: str) -> dict:
-    return resource("ClusterProfile", f"{PROFILE}-{version}", {
-        "profileName": PROFILE, "type": "full", "version": version,
-        "variables": [{"name": "city", "displayName": "City", "default": "Bremen", "regex": "^[A-Z]"}],
-        "layers": [
-            {"name": "os", "type": "os", "pack": {"name": "system", "version": version}},
-            {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
-            {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
-            {"name": "sign", "type": "addon", "pack": {"name": "sign", "version": "1.0.0"},
-             "values": 'city: "{{ .corbel.var.city }}"\n'},
-        ],
-    })
+    return resource(
+        "ClusterProfile",
+        f"{PROFILE}-{version}",
+        {
+            "profileName": PROFILE,
+            "type": "full",
+            "version": version,
+            "variables": [{"name": "city", "displayName": "City", "default": "Bremen", "regex": "^[A-Z]"}],
+            "layers": [
+                {"name": "os", "type": "os", "pack": {"name": "system", "version": version}},
+                {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
+                {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
+                {
+                    "name": "sign",
+                    "type": "addon",
+                    "pack": {"name": "sign", "version": "1.0.0"},
+                    "values": 'city: "{{ .corbel.var.city }}"\n',
+                },
+            ],
+        },
+    )
 
 
 class Technician:
@@ -74,8 +93,11 @@ class Technician:
 
     def install(self, release: dict = FIRST_SYSTEM) -> Host:
         settings = {"name": f"host-{len(self.lab.hosts) + 1}", "managementMode": "local"}
-        host = self.lab.add_host(systems.system(**release), user_data={"corbel": settings, "users": users()},
-                                 trusted_key=systems.signing_key().with_suffix(".pub"))
+        host = self.lab.add_host(
+            systems.system(**release),
+            user_data={"corbel": settings, "users": users()},
+            trusted_key=systems.signing_key().with_suffix(".pub"),
+        )
         expect_start(self.test, host, 0)
         return host
 
@@ -87,6 +109,7 @@ class Technician:
 
     def expect(self, *texts: str, path: str = OVERVIEW, seconds: float = SOON):
         """Reloads a page until it has all texts, or tells of a failed job."""
+
         def shows():
             seen = self.page.wait(f"{path} loads", lambda: self.page.open(path) or self.page.text())
             assert not any(f"{job} Failed" in seen for job in ["Import", "State"]), seen
@@ -141,8 +164,11 @@ class Technician:
     def expect_hubs(self, hosts: list[Host]):
         for host in hosts:
             self.visit(host)
-            self.expect("State Running", f"On {', '.join(host.address for host in hosts)}, and at {HUB_URL}",
-                        seconds=PROVISIONING)
+            self.expect(
+                "State Running",
+                f"On {', '.join(host.address for host in hosts)}, and at {HUB_URL}",
+                seconds=PROVISIONING,
+            )
 
     def connect(self, at_virtual_ip: bool = True):
         """Makes the lab a client of the site's hub and cluster, with the kubeconfigs of the local UI."""
@@ -157,7 +183,9 @@ class Technician:
         hub.ca.write_bytes(base64.b64decode(server["certificate-authority-data"]))
         self.lab.hub = hub
         # The hub has just restarted, and the browser would not wait until the site has reconnected.
-        self.test.expect("the site issues kubeconfigs", lambda: (bool(hub.corbel("cluster", "kubeconfig", CLUSTER)), ""))
+        self.test.expect(
+            "the site issues kubeconfigs", lambda: (bool(hub.corbel("cluster", "kubeconfig", CLUSTER)), "")
+        )
         self.lab.site = API(self.page.download("Kubeconfig of the cluster", "cluster.kubeconfig"))
 
     def propose(self, release: dict) -> dict:

@@ -15,8 +15,19 @@ def start(test: Scenario, host: Host, others: list[Host]):
     kubectl = test.lab.site.kubectl
     for other in others:
         kubectl("cordon", other.name)
-    kubectl("create", "deployment", NAME, "--image", NGINX_IMAGE, "--replicas", REPLICAS,
-            "--", "sh", "-c", "trap exit TERM QUIT; sleep 86400 & wait")
+    kubectl(
+        "create",
+        "deployment",
+        NAME,
+        "--image",
+        NGINX_IMAGE,
+        "--replicas",
+        REPLICAS,
+        "--",
+        "sh",
+        "-c",
+        "trap exit TERM QUIT; sleep 86400 & wait",
+    )
     kubectl("create", "poddisruptionbudget", NAME, "--selector", f"app={NAME}", "--min-available", REPLICAS)
     expect_on(test, host)
     for other in others:

@@ -21,8 +21,11 @@ class Client:
         #: The latest accepted writes, one of which has probably caused a later crash.
         self.accepted = deque(maxlen=8)
         self.response: http.client.HTTPResponse | None = None
-        self._connection = (http.client.HTTPSConnection(host, port, context=tls, timeout=HANG_SECONDS) if tls
-                            else http.client.HTTPConnection(host, port, timeout=HANG_SECONDS))
+        self._connection = (
+            http.client.HTTPSConnection(host, port, context=tls, timeout=HANG_SECONDS)
+            if tls
+            else http.client.HTTPConnection(host, port, timeout=HANG_SECONDS)
+        )
 
     def send(self, method: str, path: str, body: bytes = b"", headers=(), label: str = "") -> tuple[int, str]:
         """Returns the status and the body; the status is 0 if the server has closed the connection."""

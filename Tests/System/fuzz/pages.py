@@ -59,9 +59,22 @@ def mutate_requests(client: Client, paths: list[str], count: int, random: Random
                 names = "limit continue n last ns offset digest page labelSelector resourceVersion timeout"
                 segments[-1] += "?" + urlencode({random.choice(names.split()): text})
             case 2:
-                name, form = random.choice([("range", "bytes={0}-{0}"), ("range", "bytes=-{0}"), ("cookie", "{0}"),
-                                            ("content-range", "0-{0}"), ("authorization", "Bearer {0}"), ("accept", "{0}")])
+                name, form = random.choice(
+                    [
+                        ("range", "bytes={0}-{0}"),
+                        ("range", "bytes=-{0}"),
+                        ("cookie", "{0}"),
+                        ("content-range", "0-{0}"),
+                        ("authorization", "Bearer {0}"),
+                        ("accept", "{0}"),
+                    ]
+                )
                 headers = [(name, form.format(" ".join(text.splitlines())))]
             case _:
                 body, headers = text.encode(), BROWSER[1:]
-        client.send(random.choice(["POST", "PUT", "PATCH"] if body else ["GET", "GET", "POST"]), "/".join(segments), body, headers)
+        client.send(
+            random.choice(["POST", "PUT", "PATCH"] if body else ["GET", "GET", "POST"]),
+            "/".join(segments),
+            body,
+            headers,
+        )

@@ -27,11 +27,19 @@ ROUND = 10_000
 JSON, JSON_PATCH = [("content-type", "application/json")], [("content-type", "application/json-patch+json")]
 EDITOR = [("impersonate-user", "ada"), ("impersonate-group", "operators")]
 OTHER_PATHS = [
-    "/session", "/setup", "/registration/v1alpha1/hosts", f"/plan/v1/namespaces/{PROJECT}/check", f"{API}/edgehosts",
-    "/v2/_catalog", *(f"/v2/{PROJECT}/a/{end}" for end in ["blobs/uploads/", "manifests/a", "tags/list"]),
-    f"/software/v1alpha1/{PROJECT}", "/registration/v1alpha1/history",
-    *(f"/sites/v1alpha1/{kind}/{PROJECT}/a/{end}" for kind, end in [
-        ("clusters", "api/v1/pods"), ("hosts", "journal"), ("pods", "a/a/log"), ("recordings", "a")]),
+    "/session",
+    "/setup",
+    "/registration/v1alpha1/hosts",
+    f"/plan/v1/namespaces/{PROJECT}/check",
+    f"{API}/edgehosts",
+    "/v2/_catalog",
+    *(f"/v2/{PROJECT}/a/{end}" for end in ["blobs/uploads/", "manifests/a", "tags/list"]),
+    f"/software/v1alpha1/{PROJECT}",
+    "/registration/v1alpha1/history",
+    *(
+        f"/sites/v1alpha1/{kind}/{PROJECT}/a/{end}"
+        for kind, end in [("clusters", "api/v1/pods"), ("hosts", "journal"), ("pods", "a/a/log"), ("recordings", "a")]
+    ),
 ]
 
 
@@ -49,13 +57,20 @@ class Round:
         self.client, self.anonymous = connect(hub), connect(hub, is_administrator=False)
         self.shop = populate(hub)
         host = self.client.get(f"{self.shop.objects}/edgehosts/{self.shop.hosts[0]}")["metadata"]
-        self.host = [("impersonate-user", f"corbel:host:{PROJECT}:{host['name']}"),
-                     ("impersonate-group", "corbel:hosts"), ("impersonate-group", f"corbel:host-uid:{host['uid']}")]
+        self.host = [
+            ("impersonate-user", f"corbel:host:{PROJECT}:{host['name']}"),
+            ("impersonate-group", "corbel:hosts"),
+            ("impersonate-group", f"corbel:host-uid:{host['uid']}"),
+        ]
 
     def run(self, count: int):
         kinds = list(self._kinds())
-        fields = [(kind, path) for kind in kinds for path in values.fields(kind.schema)
-                  if path[0] != "metadata" or path[1:] in [("labels", "*"), ("annotations", "*")]]
+        fields = [
+            (kind, path)
+            for kind in kinds
+            for path in values.fields(kind.schema)
+            if path[0] != "metadata" or path[1:] in [("labels", "*"), ("annotations", "*")]
+        ]
         known = pages.crawl(self.client, "/", count // 25)
         for index in range(count * 8 // 10):
             if index % len(fields) == 0:
@@ -79,15 +94,20 @@ class Round:
         self.shop.awaited(f"{API}/namespaces/last--default/edgeclusters/last", "status", "conditions")
         pages.crawl(self.client, "/", count // 100)
         self.hub.stop()
-        print(f"{len(kinds)} kinds, {len(fields)} fields, {peak // 1000} MB at most; responses:",
-              dict(sorted((self.client.statuses + self.anonymous.statuses).items())), flush=True)
+        print(
+            f"{len(kinds)} kinds, {len(fields)} fields, {peak // 1000} MB at most; responses:",
+            dict(sorted((self.client.statuses + self.anonymous.statuses).items())),
+            flush=True,
+        )
 
     def _write(self, kind: Kind, path: tuple) -> bool:
         """Returns whether the hub has accepted a mutation. The administrator tries what the others may not write."""
         changed, value = values.mutated(kind.sample, kind.schema, path, self.random)
         label, target = f"{path} = {value!r:.200}", f"{kind.collection}/{kind.sample['metadata']['name']}"
         top = path[:2] if path[0] == "metadata" else path[:1]
-        patch = [{"op": "add", "path": "/" + "/".join(top), "value": changed[top[0]][top[1]] if top[1:] else changed[top[0]]}]
+        patch = [
+            {"op": "add", "path": "/" + "/".join(top), "value": changed[top[0]][top[1]] if top[1:] else changed[top[0]]}
+        ]
         request = "PATCH", target + "/status" * (path[0] == "status"), patch, JSON_PATCH
         # Only a new object can have another value in an immutable field.
         if path[0] != "status" and self.random.random() < 0.3:
@@ -139,9 +159,12 @@ def connect(hub: Fleet, is_administrator: bool = True) -> Client:
 
 
 def new_cluster(hosts: list[str]) -> dict:
-    return {"profiles": Shop.profiles("2.4.0", "3.1.0"), "variables": {"storeNumber": "1000"},
-            "network": {"controlPlaneEndpoint": {"host": "10.200.0.10"}},
-            "pools": [{"name": "control-plane", "role": "control-plane", "hosts": hosts}]}
+    return {
+        "profiles": Shop.profiles("2.4.0", "3.1.0"),
+        "variables": {"storeNumber": "1000"},
+        "network": {"controlPlaneEndpoint": {"host": "10.200.0.10"}},
+        "pools": [{"name": "control-plane", "role": "control-plane", "hosts": hosts}],
+    }
 
 
 def populate(hub: Fleet) -> Shop:

@@ -1,21 +1,79 @@
-"""Values for a field, by its OpenAPI schema. The valid ones at the bounds find most, since they reach the controllers."""
+"""Values for a field, by its OpenAPI schema. Valid ones at the bounds find most, since they reach the controllers."""
 
 import re
 from random import Random
 
 MARKUP = "<i id=unescaped>"
-NUMBERS = [0, -1, 1, 2, 65536, 2**31 - 1, 2**31, -2**31, 2**53, 2**63 - 1, -2**63, 2**64, 1e308, 0.5]
+NUMBERS = [0, -1, 1, 2, 65536, 2**31 - 1, 2**31, -(2**31), 2**53, 2**63 - 1, -(2**63), 2**64, 1e308, 0.5]
 TEXTS = [
-    "", " ", "a", "-", ".", "..", "/", "../../a", "%", "\0", "\r\n", "a--b", "a:", ":1", "@", "*", f'">{MARKUP}', "İß💥",
-    "a" + "\u0301\u0316" * 60, "a" + "\u0301\u0316" * 20_000, "{{ .a }}", "{{", "a: &a [*a]", "[" * 300, "100%", "0%",
-    "0s", "1ms", "99999h9999999m999999999s", "999999999h", "0000-01-01T00:00:00Z", "9999-12-31T23:59:59Z",
-    "0.0.0", "9223372036854775807.9223372036854775807.9223372036854775807", "v1.9223372036854775807.0",
-    "0.0.0.0", "::", "0.0.0.0/0", "255.255.255.255/32", "::/0", "fd00::/128", "a:99999", "[::1]:0",
-    "https://a:99999", "https://[", "https://localhost", "oci://a/", "http://a:1", "sha256:" + "f" * 64, "a@sha256:",
-    "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n", *map(str, NUMBERS),
+    "",
+    " ",
+    "a",
+    "-",
+    ".",
+    "..",
+    "/",
+    "../../a",
+    "%",
+    "\0",
+    "\r\n",
+    "a--b",
+    "a:",
+    ":1",
+    "@",
+    "*",
+    f'">{MARKUP}',
+    "İß💥",
+    "a" + "\u0301\u0316" * 60,
+    "a" + "\u0301\u0316" * 20_000,
+    "{{ .a }}",
+    "{{",
+    "a: &a [*a]",
+    "[" * 300,
+    "100%",
+    "0%",
+    "0s",
+    "1ms",
+    "99999h9999999m999999999s",
+    "999999999h",
+    "0000-01-01T00:00:00Z",
+    "9999-12-31T23:59:59Z",
+    "0.0.0",
+    "9223372036854775807.9223372036854775807.9223372036854775807",
+    "v1.9223372036854775807.0",
+    "0.0.0.0",
+    "::",
+    "0.0.0.0/0",
+    "255.255.255.255/32",
+    "::/0",
+    "fd00::/128",
+    "a:99999",
+    "[::1]:0",
+    "https://a:99999",
+    "https://[",
+    "https://localhost",
+    "oci://a/",
+    "http://a:1",
+    "sha256:" + "f" * 64,
+    "a@sha256:",
+    "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n",
+    *map(str, NUMBERS),
 ]
-_PLAIN = ["fuzz", "1.0.0", "1h", "https://fuzz.example/a", "a" * 64, "sha256:" + "a" * 64, "10.9.0.0/24", "10.9.0.1",
-          "02:00", "a@fuzz.example", "fuzz.example:1", "a/v1", "A"]
+_PLAIN = [
+    "fuzz",
+    "1.0.0",
+    "1h",
+    "https://fuzz.example/a",
+    "a" * 64,
+    "sha256:" + "a" * 64,
+    "10.9.0.0/24",
+    "10.9.0.1",
+    "02:00",
+    "a@fuzz.example",
+    "fuzz.example:1",
+    "a/v1",
+    "A",
+]
 
 
 def ordinary(schema: dict):
@@ -39,7 +97,7 @@ def ordinary(schema: dict):
 def hostile(schema: dict, random: Random):
     match schema.get("type") if random.random() < 0.93 else None:
         case "integer" | "number":
-            bounds = [schema.get("minimum", -2**63), schema.get("maximum", 2**63 - 1)]
+            bounds = [schema.get("minimum", -(2**63)), schema.get("maximum", 2**63 - 1)]
             return random.choice(random.choice([bounds, bounds, NUMBERS]))
         case "string":
             pattern = r"^\d{4}-" if schema.get("format") == "date-time" else schema.get("pattern", "")

@@ -58,8 +58,9 @@ class DiskCheck:
     def outcome(self) -> Outcome:
         """Fails unless an installer would take the disk for empty, or every slot that may boot is complete."""
         if not self.has_mbr():
-            assert self.disk.read(0, SECTOR).startswith(UNFINISHED) or not any(self.disk.read(0, 16 * MIB)), \
+            assert self.disk.read(0, SECTOR).startswith(UNFINISHED) or not any(self.disk.read(0, 16 * MIB)), (
                 "the disk has no MBR, and does not count as empty"
+            )
             return Outcome()
         partitions = self.partitions()
         boots = self._boot_order(partitions["CORBEL_BOOT"])
@@ -76,7 +77,8 @@ class DiskCheck:
             assert (listed.returncode, listed.stderr) == (0, "")
             self._tables[key] = {
                 part.get("name"): range(part["start"] * SECTOR, (part["start"] + part["size"]) * SECTOR)
-                for part in json.loads(listed.stdout)["partitiontable"]["partitions"]}
+                for part in json.loads(listed.stdout)["partitiontable"]["partitions"]
+            }
         return self._tables[key]
 
     def _boot_order(self, partition: range) -> str:
@@ -91,7 +93,7 @@ class DiskCheck:
 
     def _check_fat(self, files: bytes, size: int):
         with open(self._scratch / "fat", "wb") as copy:
-            copy.write(files[:DIRTY_FLAG] + b"\0" + files[DIRTY_FLAG + 1:])
+            copy.write(files[:DIRTY_FLAG] + b"\0" + files[DIRTY_FLAG + 1 :])
             copy.truncate(size)
         run("fsck.vfat", "-n", self._scratch / "fat")
 

@@ -72,11 +72,17 @@ def _group(recipe: str) -> Path:
     root = roots.root(recipe)
     builder = PROJECT / "Sources/Host/ImageBuilder"
     # Disks and installers are made in each run.
-    sources = [file for file in sorted(builder.rglob("*"))
-               if file.is_file() and not re.search("Media|installer-grub", str(file.relative_to(builder)))]
+    sources = [
+        file
+        for file in sorted(builder.rglob("*"))
+        if file.is_file() and not re.search("Media|installer-grub", str(file.relative_to(builder)))
+    ]
     key = fingerprint(Path(__file__), FILES, AGENT, root.name, PROJECT / "Sources/Content/ImageFormat", *sources)
-    return cached(CACHE / "machines" / f"{recipe}_{key}", lambda directory: _build(directory, root, GROUPS[recipe]),
-                  replaces=f"{recipe}_*")
+    return cached(
+        CACHE / "machines" / f"{recipe}_{key}",
+        lambda directory: _build(directory, root, GROUPS[recipe]),
+        replaces=f"{recipe}_*",
+    )
 
 
 def write_tree(tree: Path, root: Path):
@@ -98,9 +104,29 @@ def _build(directory: Path, root: Path, titles: list[str]):
         (name, version), file = title.split(":"), directory / _file_name(title)
         options = {"signed": ["--secure-boot-keys", keys], "fips": ["--fips"]}.get(name, [])
         (tree / "usr/lib/corbel-tests/own-bytes").write_bytes(os.urandom(OWN_BYTES))
-        result = run(CORBEL, "image", "build", "--from", tree, "--name", name, "--version", version, "--agent", agent,
-                     "--key", signing_key("machines"), "--kernel-arguments", EMULATOR_ARGUMENTS, "--no-push",
-                     "--out", file, "--output", "json", *options)
+        result = run(
+            CORBEL,
+            "image",
+            "build",
+            "--from",
+            tree,
+            "--name",
+            name,
+            "--version",
+            version,
+            "--agent",
+            agent,
+            "--key",
+            signing_key("machines"),
+            "--kernel-arguments",
+            EMULATOR_ARGUMENTS,
+            "--no-push",
+            "--out",
+            file,
+            "--output",
+            "json",
+            *options,
+        )
         file.with_suffix(".json").write_text(result)
     shutil.rmtree(tree)
     agent.unlink()

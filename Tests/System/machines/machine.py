@@ -30,6 +30,7 @@ def create_disk(path: Path, size: int, base: Path | None = None) -> Path:
 
 def block_device(disk: Path, log: Path | None = None) -> dict:
     """Returns QEMU's options for a qcow2 disk. With `log`, all writes and flushes are appended to that file."""
+
     def file(path: Path) -> dict:
         return {"driver": "file", "filename": str(path), "cache": {"no-flush": True}}
 
@@ -136,8 +137,9 @@ class Machine:
 
     def run(self, command: str, seconds: float = STEP_SECONDS) -> str:
         """Runs one line as root in the booted system, and returns its output. Fails if the command does."""
-        self.wait("the shell is ready", lambda: "shell is ready" in self.output().rpartition("starting slot")[2],
-                  seconds)
+        self.wait(
+            "the shell is ready", lambda: "shell is ready" in self.output().rpartition("starting slot")[2], seconds
+        )
         with socket.socket(socket.AF_UNIX) as port:
             port.settimeout(seconds)
             port.connect(f"\0{self._shell}")
@@ -147,7 +149,7 @@ class Machine:
                 chunk = port.recv(1 << 16)
                 assert chunk, f"the machine has stopped during `{command}`"
                 received += chunk
-        output = received[:-len(status[0])].decode(errors="replace")
+        output = received[: -len(status[0])].decode(errors="replace")
         assert status[1] == b"0", f"`{command}` has failed:\n{output}"
         return output
 
@@ -177,7 +179,8 @@ class Machine:
                     return
                 tpm = self._start_tpm() if self.has_secure_boot else []
                 self._process = subprocess.Popen(
-                    self._command() + tpm, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                    self._command() + tpm, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+                )
             with self._process as process, open(self.console, "ab", buffering=0) as console:
                 console.write(b"\n=== start %d\n" % start)
                 while chunk := process.stdout.read1():
@@ -196,10 +199,28 @@ class Machine:
             server.bind(f"\0{name}")
             server.listen()
             self._tpm = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", "swtpm", "socket", "--tpm2", "--tpmstate", f"dir={self.directory}",
-                 "--ctrl", f"type=unixio,fd={server.fileno()}"], pass_fds=[server.fileno()])
-        return ["-chardev", f"socket,id=tpm,path={name},abstract=on", "-tpmdev", "emulator,id=tpm,chardev=tpm",
-                "-device", "tpm-tis,tpmdev=tpm"]
+                [
+                    "setpriv",
+                    "--pdeathsig",
+                    "KILL",
+                    "swtpm",
+                    "socket",
+                    "--tpm2",
+                    "--tpmstate",
+                    f"dir={self.directory}",
+                    "--ctrl",
+                    f"type=unixio,fd={server.fileno()}",
+                ],
+                pass_fds=[server.fileno()],
+            )
+        return [
+            "-chardev",
+            f"socket,id=tpm,path={name},abstract=on",
+            "-tpmdev",
+            "emulator,id=tpm,chardev=tpm",
+            "-device",
+            "tpm-tis,tpmdev=tpm",
+        ]
 
     def _command(self) -> list[str]:
         forwards = "".join(f",hostfwd=tcp:127.0.0.1:{own}-:{guest}" for guest, own in self.ports.items())
@@ -214,8 +235,12 @@ class Machine:
         words += ["-rtc", f"base={self.clock}", *self._cards(), *self.options]
         if self.cable:
             own, other = self.cable
-            words += ["-netdev", f"socket,id=cable,localaddr=127.0.0.1:{own},udp=127.0.0.1:{other}",
-                      "-device", f"virtio-net-pci,netdev=cable,romfile=,mac={self.cable_mac}"]
+            words += [
+                "-netdev",
+                f"socket,id=cable,localaddr=127.0.0.1:{own},udp=127.0.0.1:{other}",
+                "-device",
+                f"virtio-net-pci,netdev=cable,romfile=,mac={self.cable_mac}",
+            ]
         words += ["-device", "i6300esb"] if self.has_watchdog else ["-no-reboot"]
         if self.has_secure_boot:
             # This firmware protects its variables with System Management Mode, which needs q35.
@@ -224,8 +249,12 @@ class Machine:
             suffix, variables = ".snakeoil.fd" if self.has_secure_boot else ".fd", self.directory / "variables.fd"
             if not variables.exists():
                 shutil.copyfile(OVMF / f"OVMF_VARS_4M{suffix}", variables)
-            words += ["-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / f'OVMF_CODE_4M{suffix}'}",
-                      "-drive", f"if=pflash,format=raw,file={variables}"]
+            words += [
+                "-drive",
+                f"if=pflash,format=raw,readonly=on,file={OVMF / f'OVMF_CODE_4M{suffix}'}",
+                "-drive",
+                f"if=pflash,format=raw,file={variables}",
+            ]
         return words + self._media() + self._disks()
 
     def _cards(self) -> list[str]:
@@ -247,12 +276,22 @@ class Machine:
         Every drive is in the boot order: OVMF leaves the IDE channels of others disabled, also for Linux."""
         words = []
         if self.stick:
-            words += ["-drive", f"if=none,id=stick,format=raw,readonly=on,file={self.stick}",
-                      "-device", "qemu-xhci", "-device", "usb-storage,drive=stick,removable=on,bootindex=0"]
+            words += [
+                "-drive",
+                f"if=none,id=stick,format=raw,readonly=on,file={self.stick}",
+                "-device",
+                "qemu-xhci",
+                "-device",
+                "usb-storage,drive=stick,removable=on,bootindex=0",
+            ]
         for number, cd in enumerate(self.cds):
             order = 0 if number == 0 and not self.stick else 10 + number
-            words += ["-drive", f"if=none,id=cd{number},format=raw,media=cdrom,file={cd}",
-                      "-device", f"ide-cd,drive=cd{number},bus=ide.{number},bootindex={order}"]
+            words += [
+                "-drive",
+                f"if=none,id=cd{number},format=raw,media=cdrom,file={cd}",
+                "-device",
+                f"ide-cd,drive=cd{number},bus=ide.{number},bootindex={order}",
+            ]
         return words
 
     def _disks(self) -> list[str]:
@@ -271,8 +310,12 @@ class Machine:
 
 @contextlib.contextmanager
 def serving(*words, **options) -> Iterator[subprocess.Popen]:
-    with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *map(str, words)], stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL, **options) as process:
+    with subprocess.Popen(
+        ["setpriv", "--pdeathsig", "KILL", *map(str, words)],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        **options,
+    ) as process:
         try:
             yield process
         finally:

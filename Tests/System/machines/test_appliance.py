@@ -60,8 +60,10 @@ class LocalUI:
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
         self._machine, self.text = machine, ""
         self._opener = urllib.request.build_opener(
-            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls),
-            urllib.request.HTTPCookieProcessor())
+            urllib.request.ProxyHandler({}),
+            urllib.request.HTTPSHandler(context=tls),
+            urllib.request.HTTPCookieProcessor(),
+        )
 
     def request(self, path: str, form: dict | None = None, seconds: float = STEP_SECONDS) -> str:
         """Gets a page or posts a form, and returns the text of the resulting page."""
@@ -106,22 +108,59 @@ def build(entry: Path, root: Path):
     for number, archive in enumerate(containers.archives(programs.KUBERNETES)):
         os.link(archive, work / f"archives/{number}.tar")
     containers.write_layout(work / "bridge", containers.bridge_image())
-    (work / "profile.yaml").write_text(json.dumps(resource("ClusterProfile", f"appliance-{VERSION}", {
-        "profileName": "appliance", "type": "infra", "version": VERSION,
-        "layers": [
-            {"name": "os", "type": "os", "pack": {"name": "appliance", "version": VERSION}},
-            {"name": "k8s", "type": "k8s", "pack": {"name": "edge-k8s", "version": programs.KUBERNETES},
-             "values": distribution.values(programs.KUBERNETES)},
-            {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
-        ],
-    })))
+    (work / "profile.yaml").write_text(
+        json.dumps(
+            resource(
+                "ClusterProfile",
+                f"appliance-{VERSION}",
+                {
+                    "profileName": "appliance",
+                    "type": "infra",
+                    "version": VERSION,
+                    "layers": [
+                        {"name": "os", "type": "os", "pack": {"name": "appliance", "version": VERSION}},
+                        {
+                            "name": "k8s",
+                            "type": "k8s",
+                            "pack": {"name": "edge-k8s", "version": programs.KUBERNETES},
+                            "values": distribution.values(programs.KUBERNETES),
+                        },
+                        {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
+                    ],
+                },
+            )
+        )
+    )
     hashed = run("openssl", "passwd", "-6", "-stdin", input=PASSWORD).strip()
-    (work / "local.yaml").write_text(json.dumps({
-        "corbel": {"name": "host-1", "managementMode": "local"}, "install": {"system": {"size": 1024}},
-        "users": [{"name": "ada", "passwd": hashed, "lock_passwd": False, "groups": ["corbel-admin"]}],
-    }))
-    run(APPLIANCE / "build", "--bin", "bin", "--images", "archives", "--profile", "profile.yaml",
-        "--add", PACKS / "bridge.yaml", "--add", "bridge", "--kernel-arguments", systems.EMULATOR_ARGUMENTS,
-        VERSION, "tree", "kubernetes", systems.signing_key(), "local.yaml", cwd=work)
+    (work / "local.yaml").write_text(
+        json.dumps(
+            {
+                "corbel": {"name": "host-1", "managementMode": "local"},
+                "install": {"system": {"size": 1024}},
+                "users": [{"name": "ada", "passwd": hashed, "lock_passwd": False, "groups": ["corbel-admin"]}],
+            }
+        )
+    )
+    run(
+        APPLIANCE / "build",
+        "--bin",
+        "bin",
+        "--images",
+        "archives",
+        "--profile",
+        "profile.yaml",
+        "--add",
+        PACKS / "bridge.yaml",
+        "--add",
+        "bridge",
+        "--kernel-arguments",
+        systems.EMULATOR_ARGUMENTS,
+        VERSION,
+        "tree",
+        "kubernetes",
+        systems.signing_key(),
+        "local.yaml",
+        cwd=work,
+    )
     (work / f"appliance-{VERSION}.iso").rename(entry / "appliance.iso")
     shutil.rmtree(work)

@@ -27,11 +27,14 @@ TRIAL = "sequence=3 committed=A first=B a=successful a_tries=0 b= b_tries=1 chec
 
 class ARMMachine(Machine):
     def _command(self) -> list[str]:
-        return """
+        return (
+            """
             setpriv --pdeathsig KILL qemu-system-aarch64 -machine virt -accel tcg -cpu cortex-a72 -m 512 -nodefaults
             -display none -serial stdio -no-reboot -bios /usr/share/qemu-efi-aarch64/QEMU_EFI.fd
             -boot menu=on,splash-time=0 -device virtio-rng-pci
-        """.split() + self._disks()
+        """.split()
+            + self._disks()
+        )
 
 
 def test_arm64_falls_back(tmp_path):
@@ -39,9 +42,26 @@ def test_arm64_falls_back(tmp_path):
     good, bad = systems(debian, tmp_path)
     disk = tmp_path / "disk.raw"
     # GRUB for ARM64 is not installed, which would add an architecture to this machine's packages.
-    run("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /usr/lib/grub; exec "$@"', debian / "grub",
-        CORBEL, "image", "disk", "--os-image", good, "--user-data", "-", "--size", 2, "--out", disk,
-        input="install: {system: {size: 64}}")
+    run(
+        "unshare",
+        "--mount",
+        "sh",
+        "-ec",
+        'mount --bind "$0" /usr/lib/grub; exec "$@"',
+        debian / "grub",
+        CORBEL,
+        "image",
+        "disk",
+        "--os-image",
+        good,
+        "--user-data",
+        "-",
+        "--size",
+        2,
+        "--out",
+        disk,
+        input="install: {system: {size: 64}}",
+    )
     start_trial(disk, bad)
 
     machine = ARMMachine(tmp_path / "arm64")
@@ -85,11 +105,15 @@ def systems(debian: Path, directory: Path) -> tuple[Path, Path]:
 def seal(image: Path):
     """Appends an unsigned trailer, as in docs/decisions/image-files.md."""
     content, size = image.read_bytes(), 1 << 16
-    chunks = (content[start:start + size] for start in range(0, len(content), size))
+    chunks = (content[start : start + size] for start in range(0, len(content), size))
     index = b"".join(len(chunk).to_bytes(4, "big") + hashlib.sha256(chunk).digest()[:16] for chunk in chunks)
     index += bytes(-(len(content) + len(index) + 1024) % 4096)
     header = {
-        "kind": "system", "name": "tiny", "version": "1.0.0", "architecture": "arm64", "fileSystemBytes": len(content),
+        "kind": "system",
+        "name": "tiny",
+        "version": "1.0.0",
+        "architecture": "arm64",
+        "fileSystemBytes": len(content),
         "fileSystemDigest": f"sha256:{hashlib.sha256(content).hexdigest()}",
         "indexDigest": f"sha256:{hashlib.sha256(index).hexdigest()}",
     }

@@ -45,8 +45,11 @@ def agree_without_hub(first: Host, second: Host):
     for host in first, second:
         wait_for_stratum(host, 11)
         assert is_right(host)
-    first.machine.wait("chronyd refuses a stranger",
-                       lambda: "denied" in first.machine.run("chronyc accheck 192.0.2.3 || true"), every=5)
+    first.machine.wait(
+        "chronyd refuses a stranger",
+        lambda: "denied" in first.machine.run("chronyc accheck 192.0.2.3 || true"),
+        every=5,
+    )
 
 
 def reboot_leader_hours_ahead(first: Host, second: Host):
@@ -83,11 +86,20 @@ def join_control_plane(host: Host, address: str, other: str, clock: str = "now")
     host.link.byte_limit = 0
     network = f"[Match]\\nMACAddress={host.machine.cable_mac}\\n[Network]\\nAddress={address}/24\\n"
     site = json.dumps({"endpoints": [f"{other}:6443"], "caBundle": "none"})
-    host.machine.run(" && ".join([
-        "systemctl stop corbel-agent", f"date --set='{clock}'",
-        f"printf '{network}' > /etc/systemd/network/10-cable.network", "networkctl reload",
-        f"echo '{site}' > /var/lib/corbel/site.json", "touch /etc/kubernetes/admin.conf", "sync",
-        "systemctl start corbel-agent"]))
+    host.machine.run(
+        " && ".join(
+            [
+                "systemctl stop corbel-agent",
+                f"date --set='{clock}'",
+                f"printf '{network}' > /etc/systemd/network/10-cable.network",
+                "networkctl reload",
+                f"echo '{site}' > /var/lib/corbel/site.json",
+                "touch /etc/kubernetes/admin.conf",
+                "sync",
+                "systemctl start corbel-agent",
+            ]
+        )
+    )
 
 
 def boot(host: Host, clock: str):

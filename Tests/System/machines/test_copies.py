@@ -18,14 +18,17 @@ warn() { echo "$*"; }
 """
 
 
-@pytest.mark.parametrize("names, is_mirror, is_copy", [
-    (["naa.5000c50015ea71ac", "naa.5000c50015ea71ac"], False, False),
-    (["naa.5000c50015ea71ac", "naa.5000c50015ea71ad"], False, True),
-    (["naa.5000c50015ea71ac", "naa.5000c50015ea71ad"], True, False),
-    # Cheap disks may share a serial number, and virtual ones may have none.
-    (["t10.ATA DISK 0001", "t10.ATA DISK 0001"], False, True),
-    ([None, None], False, True),
-])
+@pytest.mark.parametrize(
+    "names, is_mirror, is_copy",
+    [
+        (["naa.5000c50015ea71ac", "naa.5000c50015ea71ac"], False, False),
+        (["naa.5000c50015ea71ac", "naa.5000c50015ea71ad"], False, True),
+        (["naa.5000c50015ea71ac", "naa.5000c50015ea71ad"], True, False),
+        # Cheap disks may share a serial number, and virtual ones may have none.
+        (["t10.ATA DISK 0001", "t10.ATA DISK 0001"], False, True),
+        ([None, None], False, True),
+    ],
+)
 def test_second_path(tmp_path, names, is_mirror, is_copy):
     for disk, name in zip(["sda", "sdb"], names):
         (tmp_path / disk / f"{disk}4").mkdir(parents=True)
@@ -39,10 +42,14 @@ def test_second_path(tmp_path, names, is_mirror, is_copy):
         (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
         (tmp_path / name).chmod(0o755)
     text = SCRIPT.read_text()
-    check = BEFORE + text[text.index("copies=$("):text.index("# The disk of a virtual machine")]
+    check = BEFORE + text[text.index("copies=$(") : text.index("# The disk of a virtual machine")]
     check = check.replace("/sys/class/block", str(tmp_path)).replace("/proc/sysrq-trigger", str(tmp_path / "restart"))
     run = subprocess.run(
-        ["sh", "-c", check], check=True, stdout=subprocess.PIPE, text=True,
-        env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+        ["sh", "-c", check],
+        check=True,
+        stdout=subprocess.PIPE,
+        text=True,
+        env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"},
+    )
     assert ("a disk and its copy" in run.stdout) == is_copy
     assert (tmp_path / "restart").exists() == is_copy

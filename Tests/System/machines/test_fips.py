@@ -8,6 +8,7 @@ APPROVED, UNAPPROVED = "ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-CHACHA20-PO
 
 def test_kernel_and_agent_are_in_fips_mode(site):
     with site.host("fips") as host:
+
         def accepts(cipher: str) -> bool:
             return cipher in host.machine.run(HANDSHAKE.format(f"-tls1_2 -cipher {cipher}"))
 

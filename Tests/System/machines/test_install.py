@@ -21,12 +21,31 @@ def test_from_nothing(site, firmware):
 def test_downloaded_installer(site):
     """The ISO of `corbel installer download` needs nothing else: a machine installs itself from it, and registers."""
     options = json.dumps({"install": {"system": {"size": site.slot_size // MIB}}})
-    site.corbel("image", "iso", "--os-image", site.images.file(INSTALLER), "--user-data", "-", "--push",
-                "--out", site.directory / "installer-1.0.0.iso", input=options)
+    site.corbel(
+        "image",
+        "iso",
+        "--os-image",
+        site.images.file(INSTALLER),
+        "--user-data",
+        "-",
+        "--push",
+        "--out",
+        site.directory / "installer-1.0.0.iso",
+        input=options,
+    )
     with site.host("downloaded", is_installed=False) as host:
         iso = host.machine.directory / "corbel.iso"
-        site.corbel("installer", "download", "--out", iso, "--hub-url", f"https://{HUB_ADDRESS}:{host.link.port}",
-                    "--user-data", "-", input=json.dumps({"corbel": {"site": {"ntpServers": [DEAD_TIME_SERVER]}}}))
+        site.corbel(
+            "installer",
+            "download",
+            "--out",
+            iso,
+            "--hub-url",
+            f"https://{HUB_ADDRESS}:{host.link.port}",
+            "--user-data",
+            "-",
+            input=json.dumps({"corbel": {"site": {"ntpServers": [DEAD_TIME_SERVER]}}}),
+        )
         host.machine.cds = [iso]
         host.machine.power_on()
         assert host.machine.wait_for_text(histories.INSTALLER_OUTCOME) == "CORBEL IS NOW INSTALLED"

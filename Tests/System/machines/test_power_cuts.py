@@ -67,8 +67,10 @@ def choose_cuts(recording: Recording, chance: random.Random) -> list[Cut]:
         run("qemu-img", "compare", "-f", "raw", disk.path, recording.last)
         partitions = DiskCheck(disk).partitions()
     assert any(map(all, itertools.pairwise(disk.entries))), "each write was flushed: the disk has no cache"
-    bounds = sorted([part.stop for part in partitions.values()]
-                    + [partitions[f"CORBEL_{slot}"].stop - 2 * LABEL_SIZE for slot in "AB"])
+    bounds = sorted(
+        [part.stop for part in partitions.values()]
+        + [partitions[f"CORBEL_{slot}"].stop - 2 * LABEL_SIZE for slot in "AB"]
+    )
     areas = defaultdict(list)
     for position, entry in enumerate(disk.entries, start=1):
         if entry:

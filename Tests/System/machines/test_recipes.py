@@ -43,17 +43,47 @@ def test_added_package_and_module(site, recipe):
     (context / "Containerfile").write_text(CONTAINERFILE.format(recipe=recipe))
     (context / "till.c").write_text(MODULE)
     (work / "storage.conf").write_text(
-        f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/storage"\nrunroot = "{work}/run"\n')
-    run("unshare", "--mount", CORBEL, "image", "build", "--from", context / "Containerfile", "--name", "shop",
-        "--version", "1.0.0", "--agent", systems.agent(), "--no-push", "--out", image,
+        f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/storage"\nrunroot = "{work}/run"\n'
+    )
+    run(
+        "unshare",
+        "--mount",
+        CORBEL,
+        "image",
+        "build",
+        "--from",
+        context / "Containerfile",
+        "--name",
+        "shop",
+        "--version",
+        "1.0.0",
+        "--agent",
+        systems.agent(),
+        "--no-push",
+        "--out",
+        image,
         *(["--build-arg", f"BASE={base_image(SUITES[recipe], work)}"] if recipe in SUITES else []),
-        env=os.environ | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"),
-                          "CORBEL_PACKAGING": str(PROJECT / "packaging")})
+        env=os.environ
+        | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"), "CORBEL_PACKAGING": str(PROJECT / "packaging")},
+    )
     step = {"commands": ["hello > /dev/null && modprobe till"]}
     install = {"system": {"size": 2048}, "grub_options": {"extra_cmdline": "console=ttyS0"}}
     user_data = {"install": install, "stages": {"boot": [step]}}
-    site.corbel("image", "disk", "--os-image", image, "--user-data", "-", "--format", "qcow2", "--size", 12,
-                "--out", disk, input=json.dumps(user_data))
+    site.corbel(
+        "image",
+        "disk",
+        "--os-image",
+        image,
+        "--user-data",
+        "-",
+        "--format",
+        "qcow2",
+        "--size",
+        12,
+        "--out",
+        disk,
+        input=json.dumps(user_data),
+    )
     with site.machine(recipe) as machine:
         machine.disks = [create_disk(machine.directory / "disk.qcow2", 12 << 30, disk)]
         machine.power_on()
@@ -62,8 +92,10 @@ def test_added_package_and_module(site, recipe):
 
 def base_image(suite: str, directory: Path) -> str:
     """Returns the name of an archive, in place of Debian's official image."""
-    minimal = roots.cached_root(CACHE / "debian-roots", [
-        "mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], suite])
+    minimal = roots.cached_root(
+        CACHE / "debian-roots",
+        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], suite],
+    )
     tree, image = directory / "tree", f"{directory}/layout:base"
     run("cp", "--archive", minimal, tree)
     (tree / "etc/apt/sources.list").unlink(missing_ok=True)

@@ -18,13 +18,27 @@ def test_network_install(site):
     image = site.images.file(NEIGHBOUR)
     options, base = {"install": {"system": {"size": image.stat().st_size // MIB + 8}}}, site.directory / "base.qcow2"
     source = ["--os-image", image, "--user-data", "-"]
-    site.corbel("image", "iso", *source, "--push", "--out", site.directory / "neighbour-1.0.0.iso",
-                input=json.dumps(options))
-    site.corbel("image", "disk", *source, "--format", "qcow2", "--size", DISK_SIZE >> 30, "--out", base,
-                input=json.dumps(options | {"corbel": {"hub": {"ca": site.hub.ca.read_text()}}}))
+    site.corbel(
+        "image", "iso", *source, "--push", "--out", site.directory / "neighbour-1.0.0.iso", input=json.dumps(options)
+    )
+    site.corbel(
+        "image",
+        "disk",
+        *source,
+        "--format",
+        "qcow2",
+        "--size",
+        DISK_SIZE >> 30,
+        "--out",
+        base,
+        input=json.dumps(options | {"corbel": {"hub": {"ca": site.hub.ca.read_text()}}}),
+    )
 
-    with site.host("neighbour", is_installed=False) as neighbour, site.machine(NAME, is_second=True) as machine, \
-            switch(neighbour.machine):
+    with (
+        site.host("neighbour", is_installed=False) as neighbour,
+        site.machine(NAME, is_second=True) as machine,
+        switch(neighbour.machine),
+    ):
         neighbour.machine.disks = [create_disk(neighbour.machine.directory / "clone.qcow2", DISK_SIZE, base)]
         neighbour.machine.switch_ports, machine.switch_ports = [1], [4]
         machine.switch, machine.has_uplink, machine.has_uefi = neighbour.machine.switch, False, True
@@ -39,21 +53,43 @@ def test_network_install(site):
 
         def install(*words: str) -> dict:
             settings = json.dumps({"corbel": {"site": {"ntpServers": [DEAD_TIME_SERVER]}}})
-            site.corbel("host", "install", *words, "--via", neighbour.name, "--installer", "neighbour-1.0.0",
-                        "--hub-url", f"https://{HUB_ADDRESS}:{site.hub.port}", "--timeout", "30m", "--user-data", "-",
-                        input=settings, timeout=2000, cwd=site.directory)
+            site.corbel(
+                "host",
+                "install",
+                *words,
+                "--via",
+                neighbour.name,
+                "--installer",
+                "neighbour-1.0.0",
+                "--hub-url",
+                f"https://{HUB_ADDRESS}:{site.hub.port}",
+                "--timeout",
+                "30m",
+                "--user-data",
+                "-",
+                input=settings,
+                timeout=2000,
+                cwd=site.directory,
+            )
             return json.loads(site.corbel("get", "edgehosts", NAME, "-o", "json"))
 
-        with Controllers(site.directory / "bmc", [NAME], obey, address=HUB_ADDRESS, listen="127.0.0.1",
-                         are_on=False) as bmcs:
+        with Controllers(
+            site.directory / "bmc", [NAME], obey, address=HUB_ADDRESS, listen="127.0.0.1", are_on=False
+        ) as bmcs:
             host = resource("EdgeHost", NAME, {"bmc": bmcs.spec(NAME)})
             site.corbel("apply", "-f", "-", input=documents([bmcs.secret(), host]))
             neighbour.start()
             neighbour.machine.wait_for_text("connected to the hub")
             first = install(f"{NAME}={MAC}")
             assert "iPXE" in machine.output() and first["spec"]["approved"]
-            neighbour.machine.wait("the neighbour has stopped serving", lambda: not neighbour.machine.run(
-                "grep -slx dnsmasq /proc/*/comm; ls /var/lib/corbel | grep installers; true"))
+            neighbour.machine.wait(
+                "the neighbour has stopped serving",
+                lambda: (
+                    not neighbour.machine.run(
+                        "grep -slx dnsmasq /proc/*/comm; ls /var/lib/corbel | grep installers; true"
+                    )
+                ),
+            )
 
             machine.run("touch /var/lib/corbel/old && sync")
             second = install(NAME, "--confirm", NAME, "--listen", "127.0.0.1")

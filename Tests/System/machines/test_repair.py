@@ -14,7 +14,7 @@ SCRIPT = PROJECT / "Sources/Host/ImageBuilder/Assets/init.sh"
 def test_check(automatic, thorough, is_damaged):
     """The statuses are those of e2fsck: 1 if it has corrected all errors, 4 if it has not."""
     text = SCRIPT.read_text()
-    check = text[text.index("# Status 1 means"):text.index("# From here on, the machine restarts")]
+    check = text[text.index("# Status 1 means") : text.index("# From here on, the machine restarts")]
     before = f"""
         set -eu
         data_device=/dev/sda4
@@ -25,13 +25,13 @@ def test_check(automatic, thorough, is_damaged):
     assert run.stdout == ("/dev/sda4 is damaged\n" if is_damaged else "")
 
 
-@pytest.mark.parametrize("works, mounts", [
-    ("noatime", "noatime"), ("ro,noload", "noatime ro,noload"), ("tmpfs", "noatime ro,noload tmpfs"),
-])
+@pytest.mark.parametrize(
+    "works, mounts", [("noatime", "noatime"), ("ro,noload", "noatime ro,noload"), ("tmpfs", "noatime ro,noload tmpfs")]
+)
 def test_mount(tmp_path, works, mounts):
     """A machine whose disk cannot be mounted as usual restarts after a while."""
     text = SCRIPT.read_text()
-    mount = text[text.index("# Without its data"):text.index("# Only the agent can end a trial")]
+    mount = text[text.index("# Without its data") : text.index("# Only the agent can end a trial")]
     before = f"""
         set -eu
         data_device=/dev/sda4 data={tmp_path}
@@ -51,7 +51,7 @@ def test_mount(tmp_path, works, mounts):
 def test_hanging_boot(tmp_path, has_systemd):
     """A machine whose boot hangs restarts. A good system may run without its agent."""
     text = SCRIPT.read_text()
-    watch = text[text.index("# From here on, the machine restarts"):text.index("# Without its data")]
+    watch = text[text.index("# From here on, the machine restarts") : text.index("# Without its data")]
     for path, name in {"/run/systemd/system": "systemd", "/proc/sysrq-trigger": "restart"}.items():
         watch = watch.replace(path, str(tmp_path / name))
     if has_systemd:
@@ -60,17 +60,20 @@ def test_hanging_boot(tmp_path, has_systemd):
     assert (tmp_path / "restart").exists() != has_systemd
 
 
-@pytest.mark.parametrize("arguments, timeouts, agent, pauses, note", [
-    ("", [90], ":", [], None),
-    ("hung_task_panic=1", [], ":", [600, 5], "agent"),
-    ("hung_task_panic=1", [300, 1], ":", [60, 5], "agent"),
-    ("hung_task_panic=1", [90], "[ -e hung ] || touch hung corbel-trial-alive", [90, 90, 5], "agent"),
-    ("hung_task_panic=1", [90], "rm corbel-trial", [90], "started"),
-])
+@pytest.mark.parametrize(
+    "arguments, timeouts, agent, pauses, note",
+    [
+        ("", [90], ":", [], None),
+        ("hung_task_panic=1", [], ":", [600, 5], "agent"),
+        ("hung_task_panic=1", [300, 1], ":", [60, 5], "agent"),
+        ("hung_task_panic=1", [90], "[ -e hung ] || touch hung corbel-trial-alive", [90, 90, 5], "agent"),
+        ("hung_task_panic=1", [90], "rm corbel-trial", [90], "started"),
+    ],
+)
 def test_trial(tmp_path, arguments, timeouts, agent, pauses, note):
     """A machine on trial restarts if its agent does not run, or hangs, for the timeout of the last task."""
     text = SCRIPT.read_text()
-    watch = text[text.index("# Only the agent can end a trial"):text.index("exec /usr/lib/corbel/start-system")]
+    watch = text[text.index("# Only the agent can end a trial") : text.index("exec /usr/lib/corbel/start-system")]
     for directory in ["/run/", "/proc/", "/var/lib/corbel/"]:
         watch = watch.replace(directory, "")
     (tmp_path / "cmdline").write_text(f"corbel.slot=B {arguments}\n")

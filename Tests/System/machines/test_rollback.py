@@ -16,13 +16,25 @@ from .testbed import HUB_ADDRESS
 FAULTS = {
     "panic": ("echo c > /proc/sysrq-trigger", "10m", "ABBBA", "BootFailed: .*kept restarting"),
     # After this panic, the kernel spins with its interrupts off.
-    "hang": ("echo 0 > /proc/sys/kernel/panic; echo c > /proc/sysrq-trigger", "10m", "ABBBA",
-             "BootFailed: .*the hardware watchdog restarted it"),
-    "broken-agent": ("mount --bind /bin/false /usr/bin/corbel-agent", "1m", "ABBBA",
-                     "BootFailed: .*its agent did not run"),
+    "hang": (
+        "echo 0 > /proc/sys/kernel/panic; echo c > /proc/sysrq-trigger",
+        "10m",
+        "ABBBA",
+        "BootFailed: .*the hardware watchdog restarted it",
+    ),
+    "broken-agent": (
+        "mount --bind /bin/false /usr/bin/corbel-agent",
+        "1m",
+        "ABBBA",
+        "BootFailed: .*its agent did not run",
+    ),
     # TCP by its number, since there is no /etc/protocols. networkd removes other rules than the kernel's.
-    "no-hub": (f"ip rule add to {HUB_ADDRESS} ipproto 6 protocol kernel prohibit", "2m", "ABA",
-               "HubUnreachable: .*the previous OS image reached the hub before and after"),
+    "no-hub": (
+        f"ip rule add to {HUB_ADDRESS} ipproto 6 protocol kernel prohibit",
+        "2m",
+        "ABA",
+        "HubUnreachable: .*the previous OS image reached the hub before and after",
+    ),
 }
 # Longer than the time in which the previous OS image has to reach the hub for the new one to be blamed.
 OUTAGE_SECONDS = 120

@@ -80,5 +80,5 @@ def change_unused_file(disk: Path, slot: int, image: Path):
     """Changes a byte of a file that no boot reads. It is random, and so not compressed."""
     tree = disk.with_name("unpacked")
     run("unsquashfs", "-dest", tree, image, "usr/lib/corbel-tests/own-bytes")
-    start = (tree / "usr/lib/corbel-tests/own-bytes").read_bytes()[MIB:MIB + 32]
+    start = (tree / "usr/lib/corbel-tests/own-bytes").read_bytes()[MIB : MIB + 32]
     run("qemu-io", "-c", f"write -P {start[0] ^ 1} {slot + image.read_bytes().index(start)} 1", disk)

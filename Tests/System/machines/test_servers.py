@@ -16,12 +16,19 @@ from .testbed import DISK_SIZE, HUB_ADDRESS
 TARGET = "iqn.2026-12.dev.corbel:storage"
 NETWORK = {
     "version": 2,
-    "ethernets": {"left": {"match": {"macaddress": "00:00:5e:00:53:01"}, "set-name": "left"},
-                  "right": {"match": {"path": "pci-0000:00:12.0"}}},
+    "ethernets": {
+        "left": {"match": {"macaddress": "00:00:5e:00:53:01"}, "set-name": "left"},
+        "right": {"match": {"path": "pci-0000:00:12.0"}},
+    },
     "bonds": {"bond0": {"interfaces": ["left", "right"], "parameters": {"mode": "active-backup", "primary": "left"}}},
     "vlans": {"vlan20": {"id": 20, "link": "bond0", "mtu": 1400}},
-    "bridges": {"br0": {"interfaces": ["vlan20"], "addresses": ["198.51.100.7/24", "10.0.2.15/24"],
-                        "routes": [{"to": "default", "via": HUB_ADDRESS}]}},
+    "bridges": {
+        "br0": {
+            "interfaces": ["vlan20"],
+            "addresses": ["198.51.100.7/24", "10.0.2.15/24"],
+            "routes": [{"to": "default", "via": HUB_ADDRESS}],
+        }
+    },
 }
 # Only frames of VLAN 20 reach the hub.
 SWITCH = """
@@ -45,22 +52,43 @@ def test_storage_server(site):
         "site": {"network": NETWORK, "nodeAddresses": ["10.0.2.0/24"]},
         "users": [{"name": "admin", "ssh_authorized_keys": [key.with_suffix(".pub").read_text().strip()]}],
     }
-    with site.host("server", is_installed=False, user_data=user_data) as host, \
-            switch(host.machine, SWITCH), storage_array(host.machine.directory) as (portal, tgtadm):
+    with (
+        site.host("server", is_installed=False, user_data=user_data) as host,
+        switch(host.machine, SWITCH),
+        storage_array(host.machine.directory) as (portal, tgtadm),
+    ):
         machine = host.machine
         first, second, *data = [machine.disks[0]] + [
-            create_disk(machine.directory / f"{name}.qcow2", DISK_SIZE) for name in ["second", "full", "empty"]]
+            create_disk(machine.directory / f"{name}.qcow2", DISK_SIZE) for name in ["second", "full", "empty"]
+        ]
         run("qemu-io", "-c", "write -P 7 5M 1M", data[0])
         digests = list(map(sha256, data))
         for number, disk in enumerate([first, second], start=1):
-            machine.controllers[disk] = [f"nvme,id=nvme{number},serial=boot-{number},bootindex={number},"
-                                         "logical_block_size=4096,physical_block_size=4096"]
+            machine.controllers[disk] = [
+                f"nvme,id=nvme{number},serial=boot-{number},bootindex={number},"
+                "logical_block_size=4096,physical_block_size=4096"
+            ]
         machine.has_uefi, machine.disks, machine.ports = True, [first, second, *data], {22: free_port()}
 
         def expect_ssh():
-            ssh = ["ssh", "-F", "none", "-i", key, "-p", str(machine.ports[22]), "-o", "ConnectTimeout=20",
-                   "-o", "StrictHostKeyChecking=accept-new", "-o", f"UserKnownHostsFile={machine.directory}/known",
-                   "admin@127.0.0.1", "cat", "/etc/debian_version"]
+            ssh = [
+                "ssh",
+                "-F",
+                "none",
+                "-i",
+                key,
+                "-p",
+                str(machine.ports[22]),
+                "-o",
+                "ConnectTimeout=20",
+                "-o",
+                "StrictHostKeyChecking=accept-new",
+                "-o",
+                f"UserKnownHostsFile={machine.directory}/known",
+                "admin@127.0.0.1",
+                "cat",
+                "/etc/debian_version",
+            ]
             return machine.wait("SSH works", lambda: subprocess.run(ssh, capture_output=True).stdout.decode(), every=3)
 
         def expect_fault(what: str, has_it):
@@ -98,8 +126,10 @@ def test_storage_server(site):
 
         machine.monitor("set_link card1 off")
         expect_ssh()
-        expect_fault("the hub knows of the port", lambda hardware: any(
-            port["name"] == "left" and not port["carrier"] for port in hardware.get("ports", [])))
+        expect_fault(
+            "the hub knows of the port",
+            lambda hardware: any(port["name"] == "left" and not port["carrier"] for port in hardware.get("ports", [])),
+        )
         wait_for_mirror(machine)
         machine.monitor("device_del nvme1")
         expect_fault("the hub knows of the disk", lambda hardware: hardware.get("degradedArrays") == ["md127"])

@@ -18,6 +18,7 @@ def test_replay(tmp_path):
         run("qemu-io", "--cache", "writeback", *options, f"json:{json.dumps(block_device(disk, log))}")
 
     with Replay(raw, log) as replay:
+
         def sectors() -> str:
             return "".join(map(str, replay.read(0, replay.size)[::SECTOR]))
 

@@ -73,8 +73,14 @@ class Site:
                 machine.power_off()
 
     @contextlib.contextmanager
-    def host(self, name: str, is_installed: bool = True, disk_size: int = DISK_SIZE,
-             is_second: bool = False, user_data: dict | None = None) -> Iterator["Host"]:
+    def host(
+        self,
+        name: str,
+        is_installed: bool = True,
+        disk_size: int = DISK_SIZE,
+        is_second: bool = False,
+        user_data: dict | None = None,
+    ) -> Iterator["Host"]:
         """Provides a machine that is off, with its site's user data in a CD drive. Its disk is a clone, or empty.
 
         `user_data` has further keys, and under `site` the site properties."""
@@ -96,8 +102,17 @@ class Site:
     def _make_server_installer(self) -> Path:
         size = self.images.file(images.DEBIAN_13).stat().st_size // MIB + 8
         document = {"corbel": {"hub": {"ca": self.hub.ca.read_text()}}, "install": {"system": {"size": size}}}
-        self.corbel("image", "iso", "--os-image", self.images.file(images.DEBIAN_12), "--user-data", "-",
-                    "--out", self.directory / "server.iso", input=json.dumps(document))
+        self.corbel(
+            "image",
+            "iso",
+            "--os-image",
+            self.images.file(images.DEBIAN_12),
+            "--user-data",
+            "-",
+            "--out",
+            self.directory / "server.iso",
+            input=json.dumps(document),
+        )
         return self.directory / "server.iso"
 
     def installer(self) -> Path:
@@ -108,10 +123,13 @@ class Site:
         pack = self.images.pack(self.system(title))
         kinds = {"os": "bundled", "k8s": "edge-k8s", "cni": "network"}
         values = {"os": pack["spec"]["values"], "k8s": "metricsServer: {enabled: false}", "cni": ""}
-        packs = [resource("Pack", name, {"name": name, "version": "1.33.6", "layer": kind, "values": values[kind]})
-                 for kind, name in kinds.items()]
-        layers = [{"name": kind, "type": kind, "pack": {"name": name, "version": "1.33.6"}}
-                  for kind, name in kinds.items()]
+        packs = [
+            resource("Pack", name, {"name": name, "version": "1.33.6", "layer": kind, "values": values[kind]})
+            for kind, name in kinds.items()
+        ]
+        layers = [
+            {"name": kind, "type": kind, "pack": {"name": name, "version": "1.33.6"}} for kind, name in kinds.items()
+        ]
         profile = resource("ClusterProfile", "bundled", {"type": "infra", "version": "1.0.0", "layers": layers})
         self.corbel("apply", "-f", "-", input=documents([*packs, profile]))
         key, bundle = self.directory / "bundle.key", self.directory / "bundle.tar"
@@ -149,20 +167,35 @@ class Site:
         self.corbel("image", "push", self.images.file(title))
         self.corbel("apply", "-f", self.images.file(title).with_suffix(".yaml"))
         # Tests break a sound image on their own hosts. The hub would quarantine it for all after the second rollback.
-        spec = {"image": f"corbel/{title}@sha256:{sha256(self.images.file(title))}", "released": True,
-                "reason": "the tests cause its faults"}
+        spec = {
+            "image": f"corbel/{title}@sha256:{sha256(self.images.file(title))}",
+            "released": True,
+            "reason": "the tests cause its faults",
+        }
         self.corbel("apply", "-f", "-", input=json.dumps(resource("ImageQuarantine", title.replace(":", "-"), spec)))
 
     def _make_medium(self, command: str, name: str, *options, is_signed: bool = False) -> Path:
         """Its user data lacks the hub's URL and a token, so a host registers only if it merges its site's over it."""
-        user_data = {"corbel": {"hub": {"ca": self.hub.ca.read_text()}},
-                     "install": {"system": {"size": self.slot_size // MIB}}}
+        user_data = {
+            "corbel": {"hub": {"ca": self.hub.ca.read_text()}},
+            "install": {"system": {"size": self.slot_size // MIB}},
+        }
         system = images.INSTALLER
         if is_signed:
             system, options = images.SIGNED_FIRST, [*options, "--secure-boot-keys", self.images.secure_boot_keys]
             user_data["install"]["encrypted_partitions"] = ["CORBEL_DATA"]
-        self.corbel("image", command, "--os-image", self.images.file(system), "--user-data", "-",
-                    "--out", self.directory / name, *options, input=json.dumps(user_data))
+        self.corbel(
+            "image",
+            command,
+            "--os-image",
+            self.images.file(system),
+            "--user-data",
+            "-",
+            "--out",
+            self.directory / name,
+            *options,
+            input=json.dumps(user_data),
+        )
         return self.directory / name
 
 

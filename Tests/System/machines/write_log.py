@@ -75,7 +75,7 @@ class Replay(contextlib.AbstractContextManager):
     def advance(self, position: int):
         """Continues until this number of entries has been replayed."""
         assert position >= self._position
-        for entry in self.entries[self._position:position]:
+        for entry in self.entries[self._position : position]:
             if entry:
                 self._unflushed.append(entry)
             else:

@@ -23,6 +23,7 @@ SIZE = {"cpus": 1, "memoryMiB": 256, "diskGiB": DISK_GIB}
 
 def webhook(directory: Path, certificates: Certificates):
     """The lab's provider, with hosts that do not boot."""
+
     def add_host(user_data):
         host = SimpleNamespace(has_power=True, user_data=user_data, disk=SimpleNamespace(remove=lambda: None))
         host.power_on = lambda: setattr(host, "has_power", True)
@@ -62,10 +63,20 @@ def vsphere(directory: Path, certificates: Certificates):
         return base64.b64decode(options["guestinfo.userdata"]).decode()
 
     credentials = {"username": "corbel", "password": "a<b&c"}
-    server = subprocess.Popen(["vcsim", certificates.certificate, certificates.key, credentials["password"]], text=True,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=os.environ | {"TMPDIR": directory})
-    settings = {"provider": "VSphere", "endpoint": f"https://{server.stdout.readline().strip()}", "folder": "/DC0/vm",
-                "resourcePool": "/DC0/host/DC0_C0/Resources", "storage": "/DC0/datastore/LocalDS_0"}
+    server = subprocess.Popen(
+        ["vcsim", certificates.certificate, certificates.key, credentials["password"]],
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        env=os.environ | {"TMPDIR": directory},
+    )
+    settings = {
+        "provider": "VSphere",
+        "endpoint": f"https://{server.stdout.readline().strip()}",
+        "folder": "/DC0/vm",
+        "resourcePool": "/DC0/host/DC0_C0/Resources",
+        "storage": "/DC0/datastore/LocalDS_0",
+    }
     template = SIZE | {"image": "/DC0/vm/DC0_C0_RP0_VM0", "network": "/DC0/network/DC0_DVPG0"}
     return settings, template, credentials, {"password": "wrong"}, stop
 
@@ -77,8 +88,14 @@ def aws(directory: Path, certificates: Certificates):
     from werkzeug.serving import make_server
 
     def client(service, key_id="any", secret="any"):
-        return boto3.client(service, "eu-west-1", endpoint_url=url, verify=str(certificates.ca),
-                            aws_access_key_id=key_id, aws_secret_access_key=secret)
+        return boto3.client(
+            service,
+            "eu-west-1",
+            endpoint_url=url,
+            verify=str(certificates.ca),
+            aws_access_key_id=key_id,
+            aws_secret_access_key=secret,
+        )
 
     def stop(name):
         [found] = ec2.describe_instances(Filters=[{"Name": "tag:Name", "Values": [name]}])["Reservations"]
@@ -89,8 +106,13 @@ def aws(directory: Path, certificates: Certificates):
         attribute = ec2.describe_instance_attribute(InstanceId=instance["InstanceId"], Attribute="userData")
         return base64.b64decode(attribute["UserData"]["Value"]).decode()
 
-    server = make_server(certificates.address, 0, moto.DomainDispatcherApplication(moto.create_backend_app),
-                         threaded=True, ssl_context=(certificates.certificate, certificates.key))
+    server = make_server(
+        certificates.address,
+        0,
+        moto.DomainDispatcherApplication(moto.create_backend_app),
+        threaded=True,
+        ssl_context=(certificates.certificate, certificates.key),
+    )
     threading.Thread(target=server.serve_forever, daemon=True).start()
     url = f"https://{certificates.address}:{server.port}"
     iam = client("iam")
@@ -102,8 +124,12 @@ def aws(directory: Path, certificates: Certificates):
     # From here on, moto verifies signatures.
     settings.INITIAL_NO_AUTH_ACTION_COUNT = 0
     ec2 = client("ec2", *credentials.values())
-    template = {"image": ec2.register_image(Name="corbel")["ImageId"], "instanceType": "m5.large", "diskGiB": DISK_GIB,
-                "network": ec2.describe_subnets()["Subnets"][0]["SubnetId"]}
+    template = {
+        "image": ec2.register_image(Name="corbel")["ImageId"],
+        "instanceType": "m5.large",
+        "diskGiB": DISK_GIB,
+        "network": ec2.describe_subnets()["Subnets"][0]["SubnetId"],
+    }
     infrastructure = {"provider": "AWS", "region": "eu-west-1", "endpoint": url}
     return infrastructure, template, credentials, {"AWS_SECRET_ACCESS_KEY": "wrong"}, stop
 
@@ -132,9 +158,17 @@ def main(provider: str, directory: Path):
     start = {"Webhook": webhook, "Libvirt": libvirt, "VSphere": vsphere, "AWS": aws, "GCP": gcp}[provider]
     infrastructure, template, credentials, wrong, stop = start(directory, certificates)
     credentials = credentials | {"ca.crt": certificates.ca.read_text()}
-    (directory / "ready").write_text(json.dumps({
-        "infrastructure": infrastructure, "template": template, "credentials": credentials,
-        "wrongCredentials": credentials | wrong, "stop": certificates.serve(lambda _, name: (200, stop(name)))}))
+    (directory / "ready").write_text(
+        json.dumps(
+            {
+                "infrastructure": infrastructure,
+                "template": template,
+                "credentials": credentials,
+                "wrongCredentials": credentials | wrong,
+                "stop": certificates.serve(lambda _, name: (200, stop(name))),
+            }
+        )
+    )
     signal.pause()
 
 

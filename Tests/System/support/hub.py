@@ -17,7 +17,9 @@ STOP_SECONDS = 30
 class Hub:
     """Starts, stops and kills the server. A restart keeps the port and the data, like the restart of a service."""
 
-    def __init__(self, program: str, directory: Path, options: list[str] = []):
+    def __init__(self, program: str, directory: Path, options: list[str] = None):
+        if options is None:
+            options = []
         self.program = program
         self.options = options
         self.data = directory / "data"
@@ -44,9 +46,21 @@ class Hub:
         self._serving.clear()
         # The server exits when its standard input closes, so that it never outlives the tests.
         self.process = subprocess.Popen(
-            [self.program, "serve", "--data-dir", self.data, "--listen", f"127.0.0.1:{self.port}", "--end-with-input",
-             *self.options],
-            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+            [
+                self.program,
+                "serve",
+                "--data-dir",
+                self.data,
+                "--listen",
+                f"127.0.0.1:{self.port}",
+                "--end-with-input",
+                *self.options,
+            ],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
         self._reader = threading.Thread(target=self._read, args=[self.process.stderr], daemon=True)
         self._reader.start()
         assert self._serving.wait(START_SECONDS), f"not serving after {START_SECONDS} s:\n{self._log_text()}"

@@ -19,12 +19,41 @@ def serving(directory: Path, free_ports):
     names = [f"{part}.port{kind}" for part in ["s3", "master", "volume", "filer"] for kind in ["", ".grpc"]]
     ports = dict(zip(names, free_ports, strict=True))
     url = f"http://127.0.0.1:{ports['s3.port']}/registry"
-    put = ["curl", "--fail", "-s", "--max-time", "20", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}",
-           "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", "PUT"]
-    with open(directory / "log", "w") as log, subprocess.Popen(
-            [os.environ["WEED"], "server", f"-dir={directory}", "-ip=127.0.0.1", "-s3", "-s3.config=s3.json",
-             "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=128", "-volume.max=32", "-volume.minFreeSpace=0",
-             *(f"-{name}={port}" for name, port in ports.items())], cwd=directory, stderr=log) as server:
+    put = [
+        "curl",
+        "--fail",
+        "-s",
+        "--max-time",
+        "20",
+        "--aws-sigv4",
+        "aws:amz:us-east-1:s3",
+        "-u",
+        f"{KEY}:{SECRET}",
+        "-H",
+        "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+        "-X",
+        "PUT",
+    ]
+    with (
+        open(directory / "log", "w") as log,
+        subprocess.Popen(
+            [
+                os.environ["WEED"],
+                "server",
+                f"-dir={directory}",
+                "-ip=127.0.0.1",
+                "-s3",
+                "-s3.config=s3.json",
+                "-s3.port.iceberg=0",
+                "-master.volumeSizeLimitMB=128",
+                "-volume.max=32",
+                "-volume.minFreeSpace=0",
+                *(f"-{name}={port}" for name, port in ports.items()),
+            ],
+            cwd=directory,
+            stderr=log,
+        ) as server,
+    ):
         try:
             deadline = time.monotonic() + 120
             while True:

@@ -5,6 +5,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import pytest
+
 from corbel_dev.lab.shell import PROJECT
 
 PROGRAM = PROJECT / "Sources/Host/ImageBuilder/Assets/agent-image"
@@ -30,16 +32,28 @@ class AgentImageTests(unittest.TestCase):
     def setUp(self):
         self.directory = directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in ["os", "one", "two", "three"]:
-            subprocess.run(["install", "-D", "/dev/stdin", directory / name / "usr/bin/corbel-agent"],
-                           input=AGENT.format(name), text=True, check=True)
+            subprocess.run(
+                ["install", "-D", "/dev/stdin", directory / name / "usr/bin/corbel-agent"],
+                input=AGENT.format(name),
+                text=True,
+                check=True,
+            )
             subprocess.run(["mksquashfs", directory / name, directory / f"{name}.img"], check=True, capture_output=True)
-        self.host = self.enterContext(subprocess.Popen(
-            ["unshare", "--mount", "sh", "-ec", HOST, directory], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-        self.assertEqual(self.host.stdout.readline(), b"ready\n")
+        self.host = self.enterContext(
+            subprocess.Popen(
+                ["unshare", "--mount", "sh", "-ec", HOST, directory], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+            )
+        )
+        assert self.host.stdout.readline() == b"ready\n"
 
     def inside(self, *words, check: bool = True) -> list[str]:
-        return subprocess.run(["nsenter", f"--target={self.host.pid}", "--mount", *words], check=check,
-                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True).stdout.splitlines()
+        return subprocess.run(
+            ["nsenter", f"--target={self.host.pid}", "--mount", *words],
+            check=check,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+        ).stdout.splitlines()
 
     def image(self, *words) -> list[str]:
         return self.inside("sh", PROGRAM, *words)
@@ -47,93 +61,108 @@ class AgentImageTests(unittest.TestCase):
     def start(self, *command, timeout: int = 600) -> tuple[str, dict[str, str]]:
         """Returns which agent has run, and what it was told. Like systemd, this ends all its processes with it."""
         # The first process of a namespace would ignore SIGKILL.
-        name, = self.inside("unshare", "--pid", "--fork", "sh", "-c", '"$@"; exit', "sh", "env",
-                            f"CORBEL_AGENT_START_TIMEOUT={timeout}", "sh", PROGRAM, "start", *command, check=False)
+        (name,) = self.inside(
+            "unshare",
+            "--pid",
+            "--fork",
+            "sh",
+            "-c",
+            '"$@"; exit',
+            "sh",
+            "env",
+            f"CORBEL_AGENT_START_TIMEOUT={timeout}",
+            "sh",
+            PROGRAM,
+            "start",
+            *command,
+            check=False,
+        )
         lines = self.inside("cat", "/run/corbel-agent/report")
         return name, {key: value for key, value in (line.split("=", 1) for line in lines) if value}
 
     def put_on_trial(self, name: str):
         if name != "os":
             self.image("add", name, self.directory / f"{name}.img")
-        self.assertEqual(self.image("try", name, f"task-{name}"), RESTART)
+        assert self.image("try", name, f"task-{name}") == RESTART
 
     def install(self, name: str):
         self.put_on_trial(name)
         self.image("commit")
 
     def test_an_agent_stays_only_once_it_is_committed(self):
-        self.assertEqual(self.start(), ("os", {"image": "os"}))
+        assert self.start() == ("os", {"image": "os"})
         self.put_on_trial("one")
-        self.assertEqual(self.start(), ("one", {"image": "one", "trial": "started"}))
-        self.assertEqual(self.image("exec"), ["os"])
+        assert self.start() == ("one", {"image": "one", "trial": "started"})
+        assert self.image("exec") == ["os"]
         self.image("confirm")
-        self.assertEqual(self.start(), ("one", {"image": "one", "trial": "confirmed"}))
+        assert self.start() == ("one", {"image": "one", "trial": "confirmed"})
         for _ in range(2):
             self.image("commit")
-        self.assertEqual((self.start(), self.image("exec")), (("one", {"image": "one"}), ["one"]))
+        assert (self.start(), self.image("exec")) == (("one", {"image": "one"}), ["one"])
         self.put_on_trial("os")
-        self.assertEqual(self.start()[0], "os")
-        self.assertEqual(self.image("revert"), RESTART)
-        self.assertEqual(self.start(), ("one", {"image": "one"}))
+        assert self.start()[0] == "os"
+        assert self.image("revert") == RESTART
+        assert self.start() == ("one", {"image": "one"})
 
     def test_an_agent_that_keeps_ending_is_replaced_even_after_its_confirmation(self):
         self.install("one")
         self.put_on_trial("two")
         self.image("confirm")
-        self.assertEqual([self.start()[0] for _ in range(7)], 5 * ["two"] + 2 * ["one"])
+        assert [self.start()[0] for _ in range(7)] == 5 * ["two"] + 2 * ["one"]
         report = self.start()[1]
-        self.assertEqual(report["task"], "task-two")
-        self.assertIn("has ended 5 times", report["failure"])
-        self.assertRaises(subprocess.CalledProcessError, self.image, "commit")
+        assert report["task"] == "task-two"
+        assert "has ended 5 times" in report["failure"]
+        with pytest.raises(subprocess.CalledProcessError):
+            self.image("commit")
         self.put_on_trial("two")
-        self.assertEqual(self.start(), ("two", {"image": "two", "trial": "started"}))
+        assert self.start() == ("two", {"image": "two", "trial": "started"})
 
     def test_an_agent_that_hangs_is_killed(self):
         self.put_on_trial("one")
-        self.assertEqual(self.start("sleep", "infinity", timeout=1)[0], "one")
+        assert self.start("sleep", "infinity", timeout=1)[0] == "one"
         name, report = self.start()
-        self.assertEqual(name, "os")
-        self.assertIn("within 1 seconds", report["failure"])
+        assert name == "os"
+        assert "within 1 seconds" in report["failure"]
 
     def test_a_restart_does_not_extend_the_timeout(self):
         self.put_on_trial("one")
         self.start("sh", "-c", "until [ -s /run/corbel-agent/deadline ]; do :; done")
         self.inside("sed", "-i", "s/.*/0/", "/run/corbel-agent/deadline")
-        self.assertEqual([self.start("sleep", "infinity")[0], self.start()[0]], ["one", "os"])
+        assert [self.start("sleep", "infinity")[0], self.start()[0]] == ["one", "os"]
 
     def test_the_watchdog_ends_a_trial(self):
         self.put_on_trial("one")
         self.image("confirm")
         for result, agent in [("signal", "one"), ("watchdog", "os")]:
             self.inside("env", f"SERVICE_RESULT={result}", "sh", PROGRAM, "stopped")
-            self.assertEqual(self.start()[0], agent)
+            assert self.start()[0] == agent
 
     def test_the_agent_of_the_os_image_stands_in_for_a_committed_one_that_fails(self):
         self.install("one")
-        self.assertEqual([self.start()[0] for _ in range(9)], 9 * ["one"])
-        self.assertEqual(self.start(), ("os", {"image": "os", "failing": "one"}))
-        self.assertEqual(self.start()[0], "one")
+        assert [self.start()[0] for _ in range(9)] == 9 * ["one"]
+        assert self.start() == ("os", {"image": "os", "failing": "one"})
+        assert self.start()[0] == "one"
         for command, agents in [("false", ["one", "os"]), ("stage", ["one"])]:
-            self.assertEqual(self.inside("sh", PROGRAM, "exec", command, check=False), agents)
+            assert self.inside("sh", PROGRAM, "exec", command, check=False) == agents
 
     def test_a_full_disk_ends_a_trial(self):
         self.put_on_trial("one")
         self.inside("cp", "/dev/zero", "/var/lib/corbel/filler", check=False)
         name, report = self.start()
-        self.assertEqual((name, report["task"]), ("os", "task-one"))
+        assert (name, report["task"]) == ("os", "task-one")
 
     def test_a_damaged_agent_is_never_started(self):
         self.install("one")
         self.inside("sh", "-c", "echo >> /var/lib/corbel/agents/one/corbel-agent")
-        self.assertEqual(self.start(), ("os", {"image": "os", "damaged": "one"}))
+        assert self.start() == ("os", {"image": "os", "damaged": "one"})
         self.image("add", "one", self.directory / "one.img")
-        self.assertEqual(self.start()[0], "one")
+        assert self.start()[0] == "one"
 
     def test_each_slot_has_its_agent_and_others_are_removed(self):
         self.install("three")
         self.install("one")
         self.image("add", "two", self.directory / "two.img")
         self.image("select", "two", "B")
-        self.assertEqual(self.start(), ("one", {"image": "one", "other": "two"}))
-        self.assertEqual(self.inside("env", "CORBEL_NEXT_SLOT=B", "sh", PROGRAM, "exec"), ["two"])
-        self.assertEqual(self.inside("ls", "/var/lib/corbel/agents"), ["one", "two"])
+        assert self.start() == ("one", {"image": "one", "other": "two"})
+        assert self.inside("env", "CORBEL_NEXT_SLOT=B", "sh", PROGRAM, "exec") == ["two"]
+        assert self.inside("ls", "/var/lib/corbel/agents") == ["one", "two"]

@@ -19,11 +19,22 @@ class GuideTests(unittest.TestCase):
         next(line for line in hub.stderr if "try: kubectl" in line)
 
     def run_command(self, words: list[str]) -> str:
-        environment = {"HOME": str(self.directory), "KUBECONFIG": str(self.directory / "hub/admin.kubeconfig"),
-                       "PATH": f"{CORBEL.parent}:{programs.kubernetes()}:{os.defpath}"}
-        done = subprocess.run(words, cwd=self.directory, env=environment, stdin=subprocess.DEVNULL, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        environment = {
+            "HOME": str(self.directory),
+            "KUBECONFIG": str(self.directory / "hub/admin.kubeconfig"),
+            "PATH": f"{CORBEL.parent}:{programs.kubernetes()}:{os.defpath}",
+        }
+        done = subprocess.run(
+            words,
+            cwd=self.directory,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=300,
+        )
+        assert done.returncode == 0, done.stdout
         return done.stdout
 
     def test_a_reader_can_follow_one_guide_after_another(self):

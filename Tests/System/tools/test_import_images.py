@@ -11,6 +11,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import pytest
+
 from corbel_dev.lab import programs
 from corbel_dev.lab.cache import CACHE, cached
 from corbel_dev.lab.shell import PROJECT
@@ -33,8 +35,10 @@ exec containerd > /dev/null 2>&1
 
 def debian_containerd() -> Path:
     """Returns the unpacked package of Debian 12."""
-    return cached(CACHE / "programs/containerd",
-                  lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False))
+    return cached(
+        CACHE / "programs/containerd",
+        lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False),
+    )
 
 
 class ImportTests(unittest.TestCase):
@@ -45,15 +49,22 @@ class ImportTests(unittest.TestCase):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         # Not every file system can be the base of an overlay.
         self.environment = os.environ | {"PATH": self.search_path(), "CONTAINERD_SNAPSHOTTER": "native"}
-        self.containerd = self.enterContext(subprocess.Popen(
-            ["unshare", "--mount", "--net", "sh", "-ec", CONTAINERD], env=self.environment, stdout=subprocess.PIPE))
+        self.containerd = self.enterContext(
+            subprocess.Popen(
+                ["unshare", "--mount", "--net", "sh", "-ec", CONTAINERD], env=self.environment, stdout=subprocess.PIPE
+            )
+        )
         self.addCleanup(self.containerd.kill)
-        self.assertEqual(self.containerd.stdout.readline(), b"ready\n")
+        assert self.containerd.stdout.readline() == b"ready\n"
         self.inside("timeout", "60", "sh", "-c", "until ctr version; do sleep 0.1; done")
 
     def inside(self, *words) -> str:
-        result = subprocess.run(["nsenter", f"--target={self.containerd.pid}", "--mount", "--net", *map(str, words)],
-                                env=self.environment, capture_output=True, text=True)
+        result = subprocess.run(
+            ["nsenter", f"--target={self.containerd.pid}", "--mount", "--net", *map(str, words)],
+            env=self.environment,
+            capture_output=True,
+            text=True,
+        )
         if result.returncode:
             raise RuntimeError(result.stderr)
         return result.stdout
@@ -88,8 +99,8 @@ class ImportTests(unittest.TestCase):
 
     def test_an_image_is_imported_once_whichever_system_brings_it(self):
         old, new = self.system({PAUSE: "pause", PROXY: "1"}), self.system({NEXT_PROXY: "2", PAUSE: "pause"})
-        self.assertEqual([self.boot(old), self.boot(old), self.prepare(new)], [2, 0, 2])
-        self.assertEqual([self.prepare(new), self.boot(new), self.boot(old), self.boot(new)], [0, 0, 0, 0])
+        assert [self.boot(old), self.boot(old), self.prepare(new)] == [2, 0, 2]
+        assert [self.prepare(new), self.boot(new), self.boot(old), self.boot(new)] == [0, 0, 0, 0]
 
     def test_the_images_of_both_slots_stay_pinned(self):
         old, new = self.system({PAUSE: "pause", PROXY: "1"}), self.system({PAUSE: "pause"}, {NEXT_PROXY: "2"})
@@ -97,32 +108,32 @@ class ImportTests(unittest.TestCase):
         self.prepare(new)
         for system in [old, new]:
             self.boot(system)
-            self.assertEqual(self.labelled(PINNED), {PAUSE, PROXY, NEXT_PROXY})
+            assert self.labelled(PINNED) == {PAUSE, PROXY, NEXT_PROXY}
         self.prepare(self.system({PAUSE: "pause"}))
-        self.assertEqual(self.labelled(PINNED), {PAUSE, NEXT_PROXY})
+        assert self.labelled(PINNED) == {PAUSE, NEXT_PROXY}
 
     def test_a_name_keeps_the_image_of_the_booted_system(self):
         old, new = self.system({PROXY: "1"}), self.system({PROXY: "rebuilt", PAUSE: "pause"})
         self.boot(old)
         before = self.digest(PROXY)
         self.prepare(new)
-        self.assertEqual((self.digest(PROXY), self.labelled(IMPORTED)), (before, {PROXY, PAUSE}))
+        assert (self.digest(PROXY), self.labelled(IMPORTED)) == (before, {PROXY, PAUSE})
         self.boot(new)
-        self.assertNotEqual(self.digest(PROXY), before)
+        assert self.digest(PROXY) != before
 
     def test_kubernetes_images_bring_their_own(self):
         system, old, new = self.system({PAUSE: "pause"}), self.system({PROXY: "1"}), self.system({NEXT_PROXY: "2"})
         self.inside("mkdir", "/run/corbel-kubernetes")
         self.inside("ln", "-s", old, "/run/corbel-kubernetes/active")
-        self.assertEqual(self.boot(system), 2)
+        assert self.boot(system) == 2
         self.inside(system / "usr/lib/corbel/import-images", "--next", new / "usr/share/corbel/images")
-        self.assertEqual(self.labelled(PINNED), {PAUSE, PROXY, NEXT_PROXY})
+        assert self.labelled(PINNED) == {PAUSE, PROXY, NEXT_PROXY}
 
     def test_a_removed_image_is_imported_again(self):
         system = self.system({PAUSE: "pause"}, {PROXY: "1"})
         self.boot(system)
         self.ctr("images", "remove", PROXY)
-        self.assertEqual(self.boot(system), 1)
+        assert self.boot(system) == 1
 
     def test_files_that_a_power_cut_has_emptied_are_replaced(self):
         system = self.system({PAUSE: "pause"})
@@ -131,20 +142,20 @@ class ImportTests(unittest.TestCase):
         files = ["find", "/var/lib/containerd", "-name", "program", "-exec"]
         self.inside(*files, "truncate", "--size=0", "{}", "+")
         self.boot(system)
-        self.assertEqual(self.inside(*files, "cat", "{}", "+"), "pause")
+        assert self.inside(*files, "cat", "{}", "+") == "pause"
 
     def test_only_a_boot_deletes_the_leases_of_imports_and_pulls(self):
         system = self.system({PAUSE: "pause"})
         self.ctr("leases", "create", "--id", "pull")
         self.prepare(system)
-        self.assertEqual(self.ctr("leases", "list", "--quiet"), ["pull"])
+        assert self.ctr("leases", "list", "--quiet") == ["pull"]
         self.boot(system)
-        self.assertEqual(self.ctr("leases", "list", "--quiet"), [])
+        assert self.ctr("leases", "list", "--quiet") == []
 
     def test_a_damaged_archive_fails_the_import(self):
         system = self.system({PAUSE: "pause"})
         next(system.glob("usr/share/corbel/images/*.tar")).write_text("no archive")
-        with self.assertRaisesRegex(RuntimeError, "ctr: "):
+        with pytest.raises(RuntimeError, match="ctr: "):
             self.prepare(system)
 
 

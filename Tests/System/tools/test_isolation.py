@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import pytest
+
 from corbel_dev.lab import cgroups, network
 from corbel_dev.lab.isolation import INTERRUPTED, isolated
 from corbel_dev.lab.lab import claim_directory, wait_until
@@ -38,9 +40,10 @@ class IsolationTests(unittest.TestCase):
     def setUp(self):
         self.directory = self.enterContext(tempfile.TemporaryDirectory())
         self.lab = self.enterContext(
-            subprocess.Popen([sys.executable, "-c", LAB, self.directory], stdout=subprocess.PIPE))
+            subprocess.Popen([sys.executable, "-c", LAB, self.directory], stdout=subprocess.PIPE)
+        )
         self.addCleanup(self.lab.kill)
-        self.assertEqual(self.lab.stdout.readline(), b"ready\n")
+        assert self.lab.stdout.readline() == b"ready\n"
 
     def groups(self) -> list[Path]:
         return [group for parent in cgroups.parents() for group in parent.glob(f"corbel-lab-{self.lab.pid}")]
@@ -51,35 +54,35 @@ class IsolationTests(unittest.TestCase):
 
     def assert_nothing_runs(self):
         holds, leftovers = wait_until(lambda: (not (found := self.leftovers()), found), 60)
-        self.assertTrue(holds, leftovers)
+        assert holds, leftovers
 
     def test_no_program_can_get_the_right_to_set_the_clock(self):
         def body(groups) -> int:
             capabilities = subprocess.check_output(["setpriv", "--dump"], text=True).partition("bounding set:")[2]
             return 0 if "sys_admin" in capabilities and "sys_time" not in capabilities else 1
 
-        self.assertEqual(isolated(body), 0)
+        assert isolated(body) == 0
 
     def test_the_machine_sees_neither_mounts_nor_network_devices(self):
-        self.assertTrue(self.leftovers() and self.groups())
-        self.assertNotIn(self.directory, run("findmnt") + Path("/proc/mounts").read_text())
-        self.assertNotIn(network.HUB_ADDRESS + "/", run("ip", "address", "show", "type", "bridge"))
+        assert self.leftovers() and self.groups()
+        assert self.directory not in run("findmnt") + Path("/proc/mounts").read_text()
+        assert network.HUB_ADDRESS + "/" not in run("ip", "address", "show", "type", "bridge")
         self.lab.terminate()
         self.lab.wait()
 
     def test_an_interrupt_removes_everything(self):
         self.lab.send_signal(signal.SIGINT)
-        self.assertEqual(self.lab.wait(), INTERRUPTED)
-        self.assertEqual(self.groups(), [])
+        assert self.lab.wait() == INTERRUPTED
+        assert self.groups() == []
         self.assert_nothing_runs()
 
     def test_after_a_kill_nothing_runs_and_the_next_lab_removes_the_control_groups(self):
-        self.assertEqual(isolated(lambda groups: 0), 0)
-        self.assertTrue(self.groups(), "the groups of a running lab stay")
+        assert isolated(lambda groups: 0) == 0
+        assert self.groups(), "the groups of a running lab stay"
         self.lab.kill()
         self.assert_nothing_runs()
-        self.assertEqual(isolated(lambda groups: 0), 0)
-        self.assertEqual(self.groups(), [])
+        assert isolated(lambda groups: 0) == 0
+        assert self.groups() == []
 
 
 class DirectoryTests(unittest.TestCase):
@@ -88,15 +91,15 @@ class DirectoryTests(unittest.TestCase):
 
     def test_a_foreign_directory_is_not_emptied(self):
         (self.directory / "thesis.tex").touch()
-        with self.assertRaisesRegex(LabError, "the lab did not create it"), claim_directory(self.directory):
+        with pytest.raises(LabError, match="the lab did not create it"), claim_directory(self.directory):
             pass
-        self.assertTrue((self.directory / "thesis.tex").exists())
+        assert (self.directory / "thesis.tex").exists()
 
     def test_a_directory_is_emptied_only_after_its_lab_has_ended(self):
         with claim_directory(self.directory):
             (self.directory / "hub.log").touch()
-            with self.assertRaisesRegex(LabError, "another lab is running"), claim_directory(self.directory):
+            with pytest.raises(LabError, match="another lab is running"), claim_directory(self.directory):
                 pass
-            self.assertTrue((self.directory / "hub.log").exists())
+            assert (self.directory / "hub.log").exists()
         with claim_directory(self.directory):
-            self.assertFalse((self.directory / "hub.log").exists())
+            assert not (self.directory / "hub.log").exists()

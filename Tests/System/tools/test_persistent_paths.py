@@ -35,8 +35,10 @@ class Machine:
         for slot in "AB":
             self.write_slot(slot)
 
-    def write_slot(self, slot: str, files: dict[str, str] = {}, **documents):
+    def write_slot(self, slot: str, files: dict[str, str] = None, **documents):
         """Gives a slot a new image with these files, and what the cluster has for its boot."""
+        if files is None:
+            files = {}
         self.versions += 1
         run("rm", "-rf", self.directory / slot)
         for path, text in (files | {"/label": str(self.versions)}).items():
@@ -50,8 +52,22 @@ class Machine:
 
     def boot(self, slot: str, commands: str) -> list[str]:
         image = systems.system(FIRST_VERSION).image
-        return run("unshare", "--mount", "--net", "--uts", "--pid", "--fork", "sh", "-ec", BOOT, "sh", image, slot,
-                   f"{FAILURES}; {commands}", cwd=self.directory).splitlines()
+        return run(
+            "unshare",
+            "--mount",
+            "--net",
+            "--uts",
+            "--pid",
+            "--fork",
+            "sh",
+            "-ec",
+            BOOT,
+            "sh",
+            image,
+            slot,
+            f"{FAILURES}; {commands}",
+            cwd=self.directory,
+        ).splitlines()
 
 
 def stage_that_writes(*paths: str) -> dict:
@@ -69,7 +85,7 @@ class PersistentPathTests(unittest.TestCase):
         self.boot("B", f"echo 2 | tee -a {files}; rm {UNITS}/old.service; {COMMIT}")
         self.boot("A", f"echo 3 | tee -a {files}; test ! -e {UNITS}/old.service")
         self.machine.write_slot("B")
-        self.assertEqual(self.boot("B", f"cat {files} {UNITS}/multi-user.target.wants/px.service"), 3 * ["1", "2", "3"])
+        assert self.boot("B", f"cat {files} {UNITS}/multi-user.target.wants/px.service") == 3 * ["1", "2", "3"]
 
     def test_a_rollback_undoes_the_unit_of_a_stage(self):
         self.boot("A", "true")
@@ -87,47 +103,49 @@ class PersistentPathTests(unittest.TestCase):
         self.machine.write_slot("A", persistentPaths=["/etc/ceph", "/etc/ceph/key"])
         self.boot("A", "mkdir /etc/ceph; echo old > /etc/ceph/key")
         self.boot("A", "echo new > /etc/ceph/key")
-        self.assertEqual([self.boot(slot, "cat /etc/ceph/key") for slot in "BA"], [["new"], ["new"]])
+        assert [self.boot(slot, "cat /etc/ceph/key") for slot in "BA"] == [["new"], ["new"]]
 
     def test_paths_that_the_upgrade_itself_names_are_kept_from_then_on(self):
         self.boot("A", "mkdir -m 700 /etc/ceph; echo 1 | tee /etc/ceph/key /etc/exports /etc/other")
         self.machine.write_slot("B", persistentPaths=["/etc/ceph", "/etc/exports"])
         self.boot("B", "echo 2 | tee -a /etc/ceph/key /etc/exports; test ! -e /etc/other")
-        self.assertEqual(self.boot("A", "cat /etc/ceph/key /etc/exports; stat -c %a /etc/ceph"), [*"1212", "700"])
+        assert self.boot("A", "cat /etc/ceph/key /etc/exports; stat -c %a /etc/ceph") == [*"1212", "700"]
 
     def test_bind_mounts_make_a_directory_of_the_image_writable_or_say_that_it_is_missing(self):
         self.machine.write("data/user-data.json", json.dumps({"install": {"bind_mounts": ["/usr/src", "/data"]}}))
         self.boot("A", "echo 1 > /usr/src/module")
-        self.assertEqual(self.boot("B", "cat /usr/src/module"),
-                         ["cannot make /data persistent: create this directory in the OS image", "1"])
+        assert self.boot("B", "cat /usr/src/module") == [
+            "cannot make /data persistent: create this directory in the OS image",
+            "1",
+        ]
 
     def test_a_new_image_replaces_only_unchanged_defaults(self):
         self.machine.write_slot("A", {f"/etc/pwx/d/{name}": "old\n" for name in "abc"})
         self.machine.write_slot("B", {f"/etc/pwx/d/{name}": "new\n" for name in "ab"})
         self.boot("A", "echo own > /etc/pwx/d/a")
-        self.assertEqual(self.boot("B", "cat /etc/pwx/d/*"), ["own", "new"])
-        self.assertEqual(self.boot("A", "cat /etc/pwx/d/*"), ["own", "old", "old"])
+        assert self.boot("B", "cat /etc/pwx/d/*") == ["own", "new"]
+        assert self.boot("A", "cat /etc/pwx/d/*") == ["own", "old", "old"]
 
     def test_each_machine_has_lasting_names_of_its_own(self):
         show = "cat /etc/iscsi/initiatorname.iscsi /etc/nvme/hostnqn /etc/nvme/hostid; hostid"
         names = self.boot("A", show)
-        self.assertEqual(self.boot("B", show), names)
-        self.assertEqual(len(set(names + Machine(self).boot("A", show))), 8)
+        assert self.boot("B", show) == names
+        assert len(set(names + Machine(self).boot("A", show))) == 8
 
     def test_a_boot_removes_only_the_network_configuration_of_pods(self):
         own = {"/etc/cni/net.d/image.conf": ""}
         self.machine.write_slot("A", own, profile=stage_that_writes("/etc/cni/net.d/stage.conf"))
         self.boot("A", "touch /etc/cni/net.d/05-cilium.conflist")
         self.machine.write("data/boot/A/stages.json", "{}")
-        self.assertEqual(self.boot("A", "ls /etc/cni/net.d"), ["image.conf", "stage.conf"])
+        assert self.boot("A", "ls /etc/cni/net.d") == ["image.conf", "stage.conf"]
 
     def test_the_boot_after_a_reset_has_only_the_cni_plugins_of_the_image(self):
         show = "sha256sum /opt/cni/bin/*"
         plugins = self.boot("A", f"{show}; tee /opt/cni/bin/loopback /opt/cni/bin/cilium-cni < /dev/null")
-        self.assertNotEqual(self.boot("A", f"{show}; touch /var/lib/corbel/system/discard-cni-plugins"), plugins)
-        self.assertEqual(self.boot("A", show), plugins)
+        assert self.boot("A", f"{show}; touch /var/lib/corbel/system/discard-cni-plugins") != plugins
+        assert self.boot("A", show) == plugins
 
     def test_only_files_that_nothing_keeps_or_writes_again_count_as_discarded(self):
         self.machine.write_slot("A", profile=stage_that_writes("/etc/motd"), persistentPaths=["/etc/kept"])
         commands = f"touch /etc/pwx/a {UNITS}/a /etc/kept '/etc/kept not'; /usr/lib/corbel/persistent-paths discarded"
-        self.assertEqual(self.boot("A", commands), ["/etc/kept not"])
+        assert self.boot("A", commands) == ["/etc/kept not"]

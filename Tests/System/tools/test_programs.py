@@ -14,6 +14,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from unittest import mock
 
+import pytest
+
 from corbel_dev.lab import programs
 from corbel_dev.lab.shell import LabError
 
@@ -49,7 +51,7 @@ class Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         interrupt = self.server.interruptions.pop(self.path, None)
-        self.wfile.write(content[:len(content) // 2] if interrupt else content)
+        self.wfile.write(content[: len(content) // 2] if interrupt else content)
         if interrupt:
             interrupt()
 
@@ -73,21 +75,27 @@ class OfficialReleases(unittest.TestCase):
         threading.Thread(target=self.mirror.serve_forever, args=[0.01]).start()
         self.addCleanup(self.mirror.shutdown)
         self.enterContext(mock.patch.object(programs, "CACHE", self.cache))
-        self.enterContext(mock.patch.dict(
-            os.environ, CORBEL_KUBERNETES_MIRROR=self.mirror.url, CORBEL_COREDNS_MIRROR=self.mirror.url, no_proxy="*"))
+        self.enterContext(
+            mock.patch.dict(
+                os.environ,
+                CORBEL_KUBERNETES_MIRROR=self.mirror.url,
+                CORBEL_COREDNS_MIRROR=self.mirror.url,
+                no_proxy="*",
+            )
+        )
         for name in programs.KUBERNETES_PROGRAMS:
             self.mirror.publish(f"{RELEASE}/{name}", name.encode())
         # Unlike Kubernetes, CoreDNS publishes the output of sha256sum.
         self.mirror.publish(COREDNS, coredns_archive(b"coredns"), "{}  " + Path(COREDNS).name + "\n")
 
     def assert_has_programs(self, directory: Path, names: list[str]):
-        self.assertEqual({file.name: file.read_text() for file in directory.iterdir()}, {name: name for name in names})
+        assert {file.name: file.read_text() for file in directory.iterdir()} == {name: name for name in names}
         for name in names:
-            self.assertTrue(os.access(directory / name, os.X_OK), name)
+            assert os.access(directory / name, os.X_OK), name
 
     def assert_gets_kubernetes(self):
         self.assert_has_programs(programs.kubernetes("1.34.3"), programs.KUBERNETES_PROGRAMS)
-        self.assertEqual(self.entries(), ["kubernetes-1.34.3"])
+        assert self.entries() == ["kubernetes-1.34.3"]
 
     def entries(self) -> list[str]:
         return [entry.name for entry in (self.cache / "programs").iterdir() if entry.is_dir()]
@@ -108,26 +116,29 @@ class OfficialReleases(unittest.TestCase):
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(programs.kubernetes, 8 * ["1.34.3"]))
         self.assert_gets_kubernetes()
-        self.assertEqual(len(self.mirror.requests), 2 * len(programs.KUBERNETES_PROGRAMS))
+        assert len(self.mirror.requests) == 2 * len(programs.KUBERNETES_PROGRAMS)
 
     def test_wrong_checksum(self):
         for path, get in [(LAST, lambda: programs.kubernetes("1.34.3")), (COREDNS, programs.coredns)]:
             with self.subTest(path):
                 self.mirror.files[path] = coredns_archive(b"something else")
-                self.assertRaisesRegex(LabError, f"{path} has the SHA-256 checksum", get)
-                self.assertEqual(self.entries(), [])
+                with pytest.raises(LabError, match=f"{path} has the SHA-256 checksum"):
+                    get()
+                assert self.entries() == []
 
     def test_missing_file(self):
         for path in [LAST, f"{LAST}.sha256"]:
             with self.subTest(path):
                 del self.mirror.files[path]
-                self.assertRaisesRegex(LabError, f"{path}: HTTP Error 404", programs.kubernetes, "1.34.3")
-                self.assertEqual(self.entries(), [])
+                with pytest.raises(LabError, match=f"{path}: HTTP Error 404"):
+                    programs.kubernetes("1.34.3")
+                assert self.entries() == []
 
     def test_interrupted_download(self):
         self.mirror.interruptions[LAST] = lambda: None
-        self.assertRaisesRegex(LabError, f"{LAST} was interrupted", programs.kubernetes, "1.34.3")
-        self.assertEqual(self.entries(), [])
+        with pytest.raises(LabError, match=f"{LAST} was interrupted"):
+            programs.kubernetes("1.34.3")
+        assert self.entries() == []
         self.assert_gets_kubernetes()
 
     def test_killed_during_download(self):
@@ -136,11 +147,13 @@ class OfficialReleases(unittest.TestCase):
             child.wait()
 
         self.mirror.interruptions[LAST] = kill
-        script = ("import pathlib, sys; from corbel_dev.lab import programs; "
-                  "programs.CACHE = pathlib.Path(sys.stdin.read()); programs.kubernetes('1.34.3')")
+        script = (
+            "import pathlib, sys; from corbel_dev.lab import programs; "
+            "programs.CACHE = pathlib.Path(sys.stdin.read()); programs.kubernetes('1.34.3')"
+        )
         tools = Path(programs.__file__).parents[2]
         child = subprocess.Popen([sys.executable, "-c", script], cwd=tools, stdin=subprocess.PIPE)
         child.communicate(bytes(self.cache), timeout=TIMEOUT)
-        self.assertEqual(child.returncode, -9)
-        self.assertNotIn("kubernetes-1.34.3", self.entries())
+        assert child.returncode == -9
+        assert "kubernetes-1.34.3" not in self.entries()
         self.assert_gets_kubernetes()

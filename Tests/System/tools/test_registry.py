@@ -20,8 +20,20 @@ class RegistryTests(unittest.TestCase):
     def setUp(self):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         data = self.directory / "data"
-        hub = self.start("unshare", "--mount", "sh", "-ec", ON_SMALL_DISK, self.directory,
-                         CORBEL, "serve", "--data-dir", data, "--listen", "127.0.0.1:0")
+        hub = self.start(
+            "unshare",
+            "--mount",
+            "sh",
+            "-ec",
+            ON_SMALL_DISK,
+            self.directory,
+            CORBEL,
+            "serve",
+            "--data-dir",
+            data,
+            "--listen",
+            "127.0.0.1:0",
+        )
         self.address = next(found[1] for line in hub.stderr if (found := re.match(r"serving on https://(\S+)", line)))
         self.data = Path(f"/proc/{hub.pid}/root{data}")
         self.ca = self.directory / "ca.pem"
@@ -29,20 +41,35 @@ class RegistryTests(unittest.TestCase):
         self.user = "any:" + output("nsenter", f"--target={hub.pid}", "--mount", CORBEL, "token", "--data-dir", data)
 
     def start(self, *words, **options) -> subprocess.Popen:
-        process = self.enterContext(subprocess.Popen(
-            list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **options))
+        process = self.enterContext(
+            subprocess.Popen(
+                list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **options
+            )
+        )
         self.addCleanup(process.kill)
         return process
 
     def status(self, path: str, *options) -> str:
-        return output("curl", "-s", "--cacert", self.ca, "--user", self.user, "--output", "/dev/null",
-                      "--write-out", "%{http_code}", *options, f"https://{self.address}/v2/default/app/{path}")
+        return output(
+            "curl",
+            "-s",
+            "--cacert",
+            self.ca,
+            "--user",
+            self.user,
+            "--output",
+            "/dev/null",
+            "--write-out",
+            "%{http_code}",
+            *options,
+            f"https://{self.address}/v2/default/app/{path}",
+        )
 
     def test_containerd_pushes_and_pulls(self):
         root = importing.debian_containerd()
         environment = os.environ | {"PATH": f"{root}/usr/bin:{os.environ['PATH']}", "CONTAINERD_SNAPSHOTTER": "native"}
         containerd = self.start("unshare", "--mount", "sh", "-ec", importing.CONTAINERD, env=environment)
-        self.assertEqual(containerd.stdout.readline(), "ready\n")
+        assert containerd.stdout.readline() == "ready\n"
 
         def inside(*words) -> str:
             return output("nsenter", f"--target={containerd.pid}", "--mount", *words, env=environment)
@@ -59,8 +86,8 @@ class RegistryTests(unittest.TestCase):
         inside("ctr", "images", "push", *access)
         inside("ctr", "--namespace", "other", "images", "pull", *access)
         pulled = inside("ctr", "--namespace", "other", "content", "list", "--quiet").split()
-        self.assertEqual(len(pulled), 3, "a manifest, a configuration and a layer")
-        self.assertLessEqual(set(pulled), set(inside("ctr", "content", "list", "--quiet").split()))
+        assert len(pulled) == 3, "a manifest, a configuration and a layer"
+        assert set(pulled) <= set(inside("ctr", "content", "list", "--quiet").split())
 
     def test_full_disk_leaves_no_blob(self):
         for size, pushed, pulled in [(40 << 20, "413", "404"), (4 << 20, "201", "200")]:
@@ -68,9 +95,9 @@ class RegistryTests(unittest.TestCase):
             blob.write_bytes(os.urandom(size))
             digest = "sha256:" + hashlib.sha256(blob.read_bytes()).hexdigest()
             upload = ["--http1.1", "-H", "Expect:", "--data-binary", f"@{blob}"]
-            self.assertEqual(self.status(f"blobs/uploads/?digest={digest}", *upload), pushed)
-            self.assertEqual(self.status(f"blobs/{digest}"), pulled)
-        self.assertEqual([file.name for file in (self.data / "registry/blobs/default").iterdir()], [digest[7:]])
+            assert self.status(f"blobs/uploads/?digest={digest}", *upload) == pushed
+            assert self.status(f"blobs/{digest}") == pulled
+        assert [file.name for file in (self.data / "registry/blobs/default").iterdir()] == [digest[7:]]
 
 
 def output(*words, **options) -> str:

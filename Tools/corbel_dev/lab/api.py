@@ -54,8 +54,9 @@ class API:
         if response.status != 200:
             raise LabError(f"PATCH {path}: {response.status} {body[:200].decode(errors='replace')}")
 
-    def _request(self, path: str, timeout: float, server: str, method: str = "GET",
-                 patch: str | None = None) -> tuple[http.client.HTTPResponse, bytes]:
+    def _request(
+        self, path: str, timeout: float, server: str, method: str = "GET", patch: str | None = None
+    ) -> tuple[http.client.HTTPResponse, bytes]:
         connection = http.client.HTTPSConnection(server, timeout=timeout, context=self._tls)
         try:
             connection.request(method, path, patch, {"Content-Type": "application/merge-patch+json"} if patch else {})

@@ -21,8 +21,16 @@ SECRET = "bmc"
 class Controllers:
     """A context manager. `switch(name, system)` gets the emulator's record of a machine before any client sees it."""
 
-    def __init__(self, directory: Path, names: list[str], switch: Callable[[str, dict], None], *, address: str,
-                 listen: str | None = None, are_on: bool = True):
+    def __init__(
+        self,
+        directory: Path,
+        names: list[str],
+        switch: Callable[[str, dict], None],
+        *,
+        address: str,
+        listen: str | None = None,
+        are_on: bool = True,
+    ):
         """Hosts reach the controllers at `address`."""
         self._directory, self._listen = directory, listen or address
         self._certificates = Certificates(directory, address)
@@ -45,20 +53,36 @@ class Controllers:
         threading.Thread(target=self._receiver.serve_forever, daemon=True).start()
         digest = "import bcrypt; print(bcrypt.hashpw(input().encode(), bcrypt.gensalt(4)).decode())"
         (self._directory / "users").write_text("root:" + run(PROGRAMS / "python", "-c", digest, input=self._password))
-        systems = [{"uuid": id, "name": name, "power_state": "On" if self._are_on else "Off", "nics": [],
-                    "external_notifier": True} for name, id in self._ids.items()]
+        systems = [
+            {
+                "uuid": id,
+                "name": name,
+                "power_state": "On" if self._are_on else "Off",
+                "nics": [],
+                "external_notifier": True,
+            }
+            for name, id in self._ids.items()
+        ]
         settings = {
-            "FAKE_DRIVER": True, "FAKE_SYSTEMS": systems, "LISTEN_IP": self._listen, "LISTEN_PORT": self._port,
-            "SSL_CERT": str(self._certificates.certificate), "SSL_KEY": str(self._certificates.key),
-            "AUTH_FILE": str(self._directory / "users"), "STATE_DIR": str(self._directory),
+            "FAKE_DRIVER": True,
+            "FAKE_SYSTEMS": systems,
+            "LISTEN_IP": self._listen,
+            "LISTEN_PORT": self._port,
+            "SSL_CERT": str(self._certificates.certificate),
+            "SSL_KEY": str(self._certificates.key),
+            "AUTH_FILE": str(self._directory / "users"),
+            "STATE_DIR": str(self._directory),
         }
         lines = [f"SUSHY_EMULATOR_{key} = {value!r}" for key, value in settings.items()]
         lines.append(f"EXTERNAL_NOTIFICATION_URL = 'http://127.0.0.1:{self._receiver.server_port}'")
         (self._directory / "sushy.conf").write_text("\n".join(lines))
         with open(self._directory / "sushy.log", "w") as log:
             self._emulator = subprocess.Popen(
-                [PROGRAMS / "sushy-emulator", "--config", self._directory / "sushy.conf"], stdout=log, stderr=log,
-                env={"TMPDIR": str(self._directory), "SUSHY_EMULATOR_CONFIG": str(self._directory / "sushy.conf")})
+                [PROGRAMS / "sushy-emulator", "--config", self._directory / "sushy.conf"],
+                stdout=log,
+                stderr=log,
+                env={"TMPDIR": str(self._directory), "SUSHY_EMULATOR_CONFIG": str(self._directory / "sushy.conf")},
+            )
 
         def is_listening():
             with socket.socket() as client:
@@ -74,12 +98,17 @@ class Controllers:
         self._receiver.shutdown()
 
     def secret(self, password: str | None = None) -> dict:
-        entries = {"username": "root", "password": password or self._password,
-                   "ca.crt": self._certificates.ca.read_text()}
+        entries = {
+            "username": "root",
+            "password": password or self._password,
+            "ca.crt": self._certificates.ca.read_text(),
+        }
         return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": SECRET}, "stringData": entries}
 
     def spec(self, name: str) -> dict:
         """Returns `spec.bmc` of a machine."""
         path = f"/redfish/v1/Systems/{self._ids[name]}" if len(self._ids) > 1 else ""
-        return {"address": f"https://{self._certificates.address}:{self._port}{path}",
-                "credentialsFrom": {"name": SECRET}}
+        return {
+            "address": f"https://{self._certificates.address}:{self._port}{path}",
+            "credentialsFrom": {"name": SECRET},
+        }

@@ -17,7 +17,9 @@ def is_v2() -> bool:
 def controllers() -> set[str]:
     if is_v2():
         return set((ROOT / "cgroup.controllers").read_text().split())
-    return {name for line in Path("/proc/self/cgroup").read_text().splitlines() for name in line.split(":")[1].split(",")}
+    return {
+        name for line in Path("/proc/self/cgroup").read_text().splitlines() for name in line.split(":")[1].split(",")
+    }
 
 
 def parents() -> list[Path]:

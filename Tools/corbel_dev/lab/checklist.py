@@ -65,7 +65,7 @@ class Checklist:
     def _line(self, mark: str, title: str, start: float) -> str:
         minutes, seconds = divmod(int(time.monotonic() - start), 60)
         room = shutil.get_terminal_size().columns - 56
-        detail = self._detail if len(self._detail) <= room else self._detail[:room - 1] + "…"
+        detail = self._detail if len(self._detail) <= room else self._detail[: room - 1] + "…"
         return f"  {mark} {title:43} {minutes}:{seconds:02}  {detail}".rstrip()
 
     def _draw(self, running: list[str]):

@@ -85,8 +85,11 @@ def nginx_image() -> Image:
 
 def idle_image(name: str, size: int) -> Image:
     """Returns an image that no system has. It only sleeps, and has a layer of its own with `size` random bytes."""
-    return Image(name, [_base_layer(_debian_root()), {"data": random.Random(name).randbytes(size)}],
-                 {"Cmd": ["sh", "-c", "trap exit TERM; sleep 86400 & wait"]})
+    return Image(
+        name,
+        [_base_layer(_debian_root()), {"data": random.Random(name).randbytes(size)}],
+        {"Cmd": ["sh", "-c", "trap exit TERM; sleep 86400 & wait"]},
+    )
 
 
 def write_layout(directory: Path, image: Image) -> str:
@@ -97,15 +100,25 @@ def write_layout(directory: Path, image: Image) -> str:
     def store(kind: str, content: str | Layer) -> dict:
         scratch.write_text(content) if isinstance(content, str) else _write_layer(scratch, content)
         blob = scratch.rename(blobs / sha256(scratch))
-        return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{blob.name}",
-                "size": blob.stat().st_size}
+        return {
+            "mediaType": f"application/vnd.oci.image.{kind}",
+            "digest": f"sha256:{blob.name}",
+            "size": blob.stat().st_size,
+        }
 
     layers = [store("layer.v1.tar", layer) for layer in image.layers]
     configuration = _configuration(image, [layer["digest"].removeprefix("sha256:") for layer in layers])
-    manifest = store("manifest.v1+json", json.dumps({
-        "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-        "config": store("config.v1+json", configuration), "layers": layers,
-    }))
+    manifest = store(
+        "manifest.v1+json",
+        json.dumps(
+            {
+                "schemaVersion": 2,
+                "mediaType": "application/vnd.oci.image.manifest.v1+json",
+                "config": store("config.v1+json", configuration),
+                "layers": layers,
+            }
+        ),
+    )
     manifest["annotations"] = {"io.containerd.image.name": image.name}
     (directory / "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     (directory / "oci-layout").write_text(json.dumps({"imageLayoutVersion": "1.0.0"}))
@@ -132,8 +145,11 @@ def debian_program(name: str) -> Path:
 
 
 def _debian_root() -> Path:
-    return cached(CACHE / "programs" / f"debian-{fingerprint(SUITE, *PACKAGES)}",
-                  lambda root: programs.unpack_debian(SUITE, PACKAGES, root, dependencies=True), replaces="debian-*")
+    return cached(
+        CACHE / "programs" / f"debian-{fingerprint(SUITE, *PACKAGES)}",
+        lambda root: programs.unpack_debian(SUITE, PACKAGES, root, dependencies=True),
+        replaces="debian-*",
+    )
 
 
 def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
@@ -160,8 +176,10 @@ def _kubernetes_images(root: Path, scratch: Path, kubernetes: Path, coredns: Pat
         Image(names["pause"], [{"pause": scratch / "pause"}], {"Entrypoint": ["/pause"], "User": "65535:65535"}),
         Image(names["coredns"], [base, _coredns_layer(coredns / "coredns")], {"Entrypoint": ["/coredns"]}),
         Image(names["kube-proxy"], [base, _iptables_layer(root, base), proxy]),
-        *[Image(names[name], [base, _program_layer(root, base, kubernetes / name)])
-          for name in ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]],
+        *[
+            Image(names[name], [base, _program_layer(root, base, kubernetes / name)])
+            for name in ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
+        ],
     ]
 
 
@@ -170,12 +188,16 @@ def _base_layer(root: Path) -> Layer:
     loader = _library(root, Path(LOADER).name)
     libraries = _libraries(root, [busybox])
     applets = run(loader, "--library-path", loader.parent, busybox, "--list").split()
-    return {f"bin/{name}": Symlink("busybox") for name in applets} | libraries | {
-        "bin/busybox": busybox,
-        LOADER: Symlink(f"/{LIBRARIES}/{loader.name}"),
-        "etc/passwd": "root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
-        "etc/group": "root:x:0:\nnogroup:x:65534:\n",
-    }
+    return (
+        {f"bin/{name}": Symlink("busybox") for name in applets}
+        | libraries
+        | {
+            "bin/busybox": busybox,
+            LOADER: Symlink(f"/{LIBRARIES}/{loader.name}"),
+            "etc/passwd": "root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
+            "etc/group": "root:x:0:\nnogroup:x:65534:\n",
+        }
+    )
 
 
 def _coredns_layer(coredns: Path) -> Layer:
@@ -228,8 +250,10 @@ def _library(root: Path, name: str) -> Path:
     for directory in [LIBRARIES, LIBRARIES.removeprefix("usr/")]:
         if (file := _resolve(root, root / directory / name)).exists():
             return file
-    raise LabError(f"the library {name} is in none of the packages {', '.join(PACKAGES)}: add its package to PACKAGES "
-                   f"in {__file__}")
+    raise LabError(
+        f"the library {name} is in none of the packages {', '.join(PACKAGES)}: add its package to PACKAGES "
+        f"in {__file__}"
+    )
 
 
 def _resolve(root: Path, path: Path) -> Path:
@@ -260,17 +284,19 @@ def write_archive(archive: Path, images: list[Image], scratch: Path):
 
 
 def _configuration(image: Image, digests: list[str]) -> str:
-    return json.dumps({
-        "architecture": "amd64",
-        "os": "linux",
-        # The label gives each name an image of its own, which containerd removes without affecting others.
-        "config": {
-            "Env": [f"PATH=/{PROGRAMS}:/bin"],
-            "Labels": {"org.opencontainers.image.ref.name": image.name},
-            **image.config,
-        },
-        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest in digests]},
-    })
+    return json.dumps(
+        {
+            "architecture": "amd64",
+            "os": "linux",
+            # The label gives each name an image of its own, which containerd removes without affecting others.
+            "config": {
+                "Env": [f"PATH=/{PROGRAMS}:/bin"],
+                "Labels": {"org.opencontainers.image.ref.name": image.name},
+                **image.config,
+            },
+            "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest in digests]},
+        }
+    )
 
 
 def _write_layer(file: Path, layer: Layer) -> str:

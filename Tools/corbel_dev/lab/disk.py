@@ -33,8 +33,15 @@ class Disk:
         """Puts `system` into slot A, and `files`, by their paths, into the data partition."""
         for name in ["root", "slots", "boot/corbel", "grub"]:
             (self.directory / name).mkdir(parents=True)
-        run(CORBEL, "image", "disk-parts", self._variables, system.version, f"sha256:{system.digest}",
-            system.image.stat().st_size)
+        run(
+            CORBEL,
+            "image",
+            "disk-parts",
+            self._variables,
+            system.version,
+            f"sha256:{system.digest}",
+            system.image.stat().st_size,
+        )
         self._create_slots(system)
         self._create_data(files)
         self._create_boot_loader()

@@ -17,7 +17,8 @@ KUBEADM_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
 # The settings of that file, as arguments.
 ARGUMENTS = {
     "kubelet": {
-        "fail-swap-on": "false", "image-gc-high-threshold": "100",
+        "fail-swap-on": "false",
+        "image-gc-high-threshold": "100",
         "eviction-hard": "memory.available<100Mi,nodefs.available<200Mi,imagefs.available<200Mi",
     },
     "kube-proxy": {"conntrack-max-per-core": "0"},

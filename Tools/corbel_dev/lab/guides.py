@@ -2,8 +2,8 @@
 
 import re
 import textwrap
+from collections.abc import Callable
 from pathlib import Path
-from typing import Callable
 
 from .shell import PROJECT
 
@@ -22,8 +22,11 @@ def follow(guide: str, directory: Path, run: Callable[[list[str]], str]) -> str:
     A line of expected output that reports on an object, such as `pack.corbel.dev/web created`, must have been printed.
     `run` runs a command in `directory`, and returns all that it prints."""
     steps = blocks(guide)
-    script = [f"cat > {title} << 'END OF FILE'\n{text}END OF FILE\n" if title else text
-              for language, title, text in steps if title or language == "shell"]
+    script = [
+        f"cat > {title} << 'END OF FILE'\n{text}END OF FILE\n" if title else text
+        for language, title, text in steps
+        if title or language == "shell"
+    ]
     assert script, f"{guide} has no steps"
     (directory / "steps.sh").write_text("".join(script))
     output = run(["bash", "-euo", "pipefail", "steps.sh"])

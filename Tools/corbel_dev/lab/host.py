@@ -158,18 +158,42 @@ class Host:
         network.plug_in(self.name, self.number)
         for group in self._groups:
             cgroups.create(group)
-        # Only the host's first process enters its groups, and not `unshare`, which waits for it. With cgroup v2, a group
-        # that has a process cannot give controllers to its children, and kubelet would not start.
+        # Only the host's first process enters its groups, and not `unshare`, which waits for it. With cgroup v2, a
+        # group that has a process cannot give controllers to its children, and kubelet would not start.
         enter_groups = "".join(f"echo $$ > '{group}/cgroup.procs'; " for group in self._groups) + 'exec "$@"'
         # systemd hangs up the console when it ends, so each boot has a new one.
         screen, console = pty.openpty()
         threading.Thread(target=self._record_console, args=[screen], daemon=True).start()
         # `isolated` takes CAP_SYS_TIME from the bounding set. Root would regain it from the inheritable set.
         self._process = subprocess.Popen(
-            ["setpriv", "--inh-caps=-sys_time", "nsenter", f"--net=/run/netns/{self.name}",
-             "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
-             "sh", "-ec", enter_groups, "sh", "unshare", "--cgroup", BOOT, self.directory, slot],
-            stdin=console, stdout=console, stderr=console, start_new_session=True, preexec_fn=restart_uptime)
+            [
+                "setpriv",
+                "--inh-caps=-sys_time",
+                "nsenter",
+                f"--net=/run/netns/{self.name}",
+                "unshare",
+                "--mount",
+                "--uts",
+                "--ipc",
+                "--pid",
+                "--fork",
+                "--kill-child",
+                "sh",
+                "-ec",
+                enter_groups,
+                "sh",
+                "unshare",
+                "--cgroup",
+                BOOT,
+                self.directory,
+                slot,
+            ],
+            stdin=console,
+            stdout=console,
+            stderr=console,
+            start_new_session=True,
+            preexec_fn=restart_uptime,
+        )
         os.close(console)
         self.boots.append(Boot(slot, time.monotonic()))
 

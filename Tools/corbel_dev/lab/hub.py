@@ -36,11 +36,27 @@ class Hub:
         with open(self.log, "a") as log:
             start = log.tell()
             self._process = subprocess.Popen(
-                [self.program, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
-                 "--tls-san", HUB_ADDRESS, "--allow-network", f"{HUB_ADDRESS}/24",
-                 "--web-libraries-dir", PROJECT / ".build/web-libraries", *self.options],
+                [
+                    self.program,
+                    "serve",
+                    "--data-dir",
+                    self.data,
+                    "--listen",
+                    f"{self._listen}:{self.port}",
+                    "--tls-san",
+                    HUB_ADDRESS,
+                    "--allow-network",
+                    f"{HUB_ADDRESS}/24",
+                    "--web-libraries-dir",
+                    PROJECT / ".build/web-libraries",
+                    *self.options,
+                ],
                 env=self._environment,
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+            )
         deadline = time.monotonic() + START_SECONDS
         # This line appears once the kubeconfig exists.
         while b"try: kubectl" not in (output := self.log.read_bytes()[start:]):
@@ -84,8 +100,11 @@ class Hub:
     @property
     def _environment(self) -> dict[str, str]:
         path = f"{programs.helm()}:{os.environ['PATH']}"
-        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig), "PATH": path,
-                             "XDG_CACHE_HOME": str(self.data.parent / "cache")}
+        return os.environ | {
+            "CORBEL_KUBECONFIG": str(self.kubeconfig),
+            "PATH": path,
+            "XDG_CACHE_HOME": str(self.data.parent / "cache"),
+        }
 
 
 def documents(objects) -> str:

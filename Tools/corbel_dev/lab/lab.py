@@ -61,8 +61,13 @@ class Lab:
         profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", json.dumps(distribution.pack()), profile.read_text()))
         self.hub.corbel("apply", "-f", profile.parent)
 
-    def add_host(self, system: systems.System | None = None, token: str | None = None,
-                 user_data: dict | None = None, trusted_key: Path | None = None) -> Host:
+    def add_host(
+        self,
+        system: systems.System | None = None,
+        token: str | None = None,
+        user_data: dict | None = None,
+        trusted_key: Path | None = None,
+    ) -> Host:
         """Switches on a new host, by default with the first OS image and a new token. It registers by itself.
 
         With `user_data`, it configures itself from that instead, as after an installation."""
@@ -82,16 +87,24 @@ class Lab:
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
         host.disk = PlainDisk(host.directory)
-        host.disk.install({"etc/hostname": "debian\n",
-                           "etc/systemd/network/10-static.network": network.networkd_configuration(host.address)})
+        host.disk.install(
+            {
+                "etc/hostname": "debian\n",
+                "etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
+            }
+        )
         host.power_on()
         return host
 
     def _files(self, host: Host, token: str | None) -> dict[str, str]:
         configuration = {
-            "name": host.name, "address": host.address, "dataDirectory": "/var/lib/corbel", "logLevel": "info",
+            "name": host.name,
+            "address": host.address,
+            "dataDirectory": "/var/lib/corbel",
+            "logLevel": "info",
             "tokenFile": "/var/lib/corbel/token",
-            "hub": {"url": self.hub.url, "caFile": "/var/lib/corbel/hub-ca.pem"}, **self.agent_settings,
+            "hub": {"url": self.hub.url, "caFile": "/var/lib/corbel/hub-ca.pem"},
+            **self.agent_settings,
         }
         return {
             "agent.json": json.dumps(configuration),
@@ -101,6 +114,7 @@ class Lab:
 
     def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show) -> "Observation":
         """Like the function `wait_until`, but raises a LabError as soon as a host cannot boot."""
+
         def check_and_show(seen):
             # A provider adds hosts from another thread.
             for host in list(self.hosts.values()):
@@ -161,8 +175,16 @@ class Lab:
     def publish_agent(self, program: Path, key: Path | None = None) -> str:
         """Makes an agent image of a program, and returns its name with its digest."""
         with tempfile.TemporaryDirectory(dir=self.directory) as scratch:
-            return self.hub.corbel("image", "agent", "--from", program, "--key", key or systems.signing_key(),
-                                   "--out", f"{scratch}/agent.img").strip()
+            return self.hub.corbel(
+                "image",
+                "agent",
+                "--from",
+                program,
+                "--key",
+                key or systems.signing_key(),
+                "--out",
+                f"{scratch}/agent.img",
+            ).strip()
 
     def memory(self) -> int:
         """Returns the bytes of memory that all hosts use."""
@@ -218,11 +240,16 @@ def control_plane(hosts: list[Host], **fields) -> dict:
 
 
 def edge_cluster(pools: list[dict], **fields) -> dict:
-    return resource("EdgeCluster", CLUSTER, {
-        "profiles": [{"name": PROFILE, "version": FIRST_VERSION}],
-        "network": {"podCIDR": "10.244.0.0/16", "controlPlaneEndpoint": {"host": network.VIRTUAL_IP}},
-        "pools": pools, **fields,
-    })
+    return resource(
+        "EdgeCluster",
+        CLUSTER,
+        {
+            "profiles": [{"name": PROFILE, "version": FIRST_VERSION}],
+            "network": {"podCIDR": "10.244.0.0/16", "controlPlaneEndpoint": {"host": network.VIRTUAL_IP}},
+            "pools": pools,
+            **fields,
+        },
+    )
 
 
 def health(cluster: dict) -> str:

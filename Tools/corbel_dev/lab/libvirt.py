@@ -41,18 +41,25 @@ class Libvirt:
     def __init__(self, directory: Path, certificates: Certificates):
         self.pool = directory / "pool"
         self.infrastructure = {
-            "provider": "Libvirt", "endpoint": f"qemu+tls://{certificates.address}/system", "storage": "machines"}
+            "provider": "Libvirt",
+            "endpoint": f"qemu+tls://{certificates.address}/system",
+            "storage": "machines",
+        }
         files = {"ca_file": certificates.ca, "cert_file": certificates.certificate, "key_file": certificates.key}
         self.credentials = {file.name: file.read_text() for file in files.values()}
         for name in ["etc", "work", "log/libvirt/qemu", "pool"]:
             (directory / name).mkdir(parents=True)
-        settings = files | {"listen_addr": certificates.address, "auth_unix_rw": "none",
-                            "unix_sock_dir": "/run/corbel-libvirt"}
+        settings = files | {
+            "listen_addr": certificates.address,
+            "auth_unix_rw": "none",
+            "unix_sock_dir": "/run/corbel-libvirt",
+        }
         (directory / "libvirtd.conf").write_text("".join(f'{key} = "{value}"\n' for key, value in settings.items()))
         (directory / "qemu.conf").write_text(QEMU)
         with open(directory / "libvirtd.log", "w") as log:
-            self._daemon = subprocess.Popen(["unshare", "--mount", "sh", "-ec", START], cwd=directory, stdout=log,
-                                            stderr=log)
+            self._daemon = subprocess.Popen(
+                ["unshare", "--mount", "sh", "-ec", START], cwd=directory, stdout=log, stderr=log
+            )
         if not wait_until(lambda: (bool(self.virsh("version")), ""), 120)[0]:
             raise LabError(f"libvirtd did not start:\n{(directory / 'libvirtd.log').read_text()}")
         self.virsh("pool-create-as", "machines", "dir", "--target", self.pool)

@@ -41,31 +41,57 @@ def prepare(directory: Path):
 @contextmanager
 def serving(directory: Path) -> Iterator[tuple[list[str], dict[str, str]]]:
     """Serves the mirrors on loopback. Yields the options of `corbel init` that use them, and its environment."""
-    (directory / "registry.yaml").write_text(json.dumps({
-        "version": "0.1", "http": {"addr": REGISTRY},
-        "storage": {"filesystem": {"rootdirectory": str(directory / "blobs")}}}))
+    (directory / "registry.yaml").write_text(
+        json.dumps(
+            {
+                "version": "0.1",
+                "http": {"addr": REGISTRY},
+                "storage": {"filesystem": {"rootdirectory": str(directory / "blobs")}},
+            }
+        )
+    )
     home = directory / "home"
     (home / ".config/containers").mkdir(parents=True)
-    (home / ".config/containers/registries.conf").write_text(f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n')
+    (home / ".config/containers/registries.conf").write_text(
+        f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n'
+    )
     (directory / "storage.conf").write_text(
-        f'[storage]\ndriver = "overlay"\ngraphroot = "{directory}/storage"\nrunroot = "{directory}/run"\n')
+        f'[storage]\ndriver = "overlay"\ngraphroot = "{directory}/storage"\nrunroot = "{directory}/run"\n'
+    )
     environment = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")} | {
-        "HOME": str(home), "CONTAINERS_STORAGE_CONF": str(directory / "storage.conf"), "no_proxy": "127.0.0.1"}
+        "HOME": str(home),
+        "CONTAINERS_STORAGE_CONF": str(directory / "storage.conf"),
+        "no_proxy": "127.0.0.1",
+    }
     manifests = (PACKS / "bridge.yaml").read_text().partition("content: |\n")[2]
     (directory / "pod-network.yaml").write_text(textwrap.dedent(manifests))
     servers = [
         ["python3", "-m", "http.server", "--bind", *FILES.split(":"), "--directory", directory / "files"],
-        [directory / "registry/usr/bin/docker-registry", "serve", directory / "registry.yaml"]]
+        [directory / "registry/usr/bin/docker-registry", "serve", directory / "registry.yaml"],
+    ]
     with ExitStack() as stack, open(directory / "servers.log", "w") as log:
         for command, address in zip(servers, [FILES, REGISTRY]):
             stack.callback(subprocess.Popen(command, stdout=log, stderr=log).kill)
             if not wait_until(lambda: (_responds(address), ""), 60)[0]:
                 raise LabError(f"the mirror at {address} did not start: see {log.name}")
         _push_images(directory)
-        yield [
-            "--mirror", f"http://{FILES}", "--debian-mirror", f"http://{FILES}", "--registry-mirror", REGISTRY,
-            "--kubernetes-version", programs.KUBERNETES, "--pod-network", str(directory / "pod-network.yaml"),
-            "--kubernetes-values", str(Path(__file__).with_name("kubernetes-values.yaml"))], environment
+        yield (
+            [
+                "--mirror",
+                f"http://{FILES}",
+                "--debian-mirror",
+                f"http://{FILES}",
+                "--registry-mirror",
+                REGISTRY,
+                "--kubernetes-version",
+                programs.KUBERNETES,
+                "--pod-network",
+                str(directory / "pod-network.yaml"),
+                "--kubernetes-values",
+                str(Path(__file__).with_name("kubernetes-values.yaml")),
+            ],
+            environment,
+        )
 
 
 def _responds(address: str) -> bool:
@@ -107,22 +133,35 @@ def _write_releases(files: Path):
         file.with_name(sums).write_text(f"{sha256(file)}  {file.name}\n")
 
     for name in ["kubeadm", "kubelet", "kubectl"]:
-        publish(f"dl.k8s.io/release/v{programs.KUBERNETES}/bin/linux/{ARCHITECTURE}/{name}", f"{name}.sha256",
-                programs.kubernetes() / name)
+        publish(
+            f"dl.k8s.io/release/v{programs.KUBERNETES}/bin/linux/{ARCHITECTURE}/{name}",
+            f"{name}.sha256",
+            programs.kubernetes() / name,
+        )
     stem = f"etcd-v{etcd}-linux-{ARCHITECTURE}"
-    publish(f"github.com/etcd-io/etcd/releases/download/v{etcd}/{stem}.tar.gz", "SHA256SUMS",
-            {f"{stem}/{name}": programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]})
+    publish(
+        f"github.com/etcd-io/etcd/releases/download/v{etcd}/{stem}.tar.gz",
+        "SHA256SUMS",
+        {f"{stem}/{name}": programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]},
+    )
     archive = f"containerd-static-{versions['containerd']}-linux-{ARCHITECTURE}.tar.gz"
-    publish(f"github.com/containerd/containerd/releases/download/v{versions['containerd']}/{archive}",
-            f"{archive}.sha256sum",
-            {f"bin/{name}": programs.runtime() / name for name in ["containerd", "containerd-shim-runc-v2"]})
-    publish(f"github.com/opencontainers/runc/releases/download/v{versions['runc']}/runc.{ARCHITECTURE}",
-            "runc.sha256sum", programs.runtime() / "runc")
+    publish(
+        f"github.com/containerd/containerd/releases/download/v{versions['containerd']}/{archive}",
+        f"{archive}.sha256sum",
+        {f"bin/{name}": programs.runtime() / name for name in ["containerd", "containerd-shim-runc-v2"]},
+    )
+    publish(
+        f"github.com/opencontainers/runc/releases/download/v{versions['runc']}/runc.{ARCHITECTURE}",
+        "runc.sha256sum",
+        programs.runtime() / "runc",
+    )
 
 
 def _registry() -> Path:
-    return cached(CACHE / "programs/docker-registry",
-                  lambda root: programs.unpack_debian("bookworm", ["docker-registry"], root, dependencies=False))
+    return cached(
+        CACHE / "programs/docker-registry",
+        lambda root: programs.unpack_debian("bookworm", ["docker-registry"], root, dependencies=False),
+    )
 
 
 def _debian_archive() -> Path:
@@ -130,8 +169,9 @@ def _debian_archive() -> Path:
     packages = sorted({*roots.packages("debian-12"), *roots.packages("installer")})
 
     def build(directory: Path):
-        programs.download_debian("bookworm", packages, directory / "pool", dependencies=True,
-                                 components="main non-free-firmware")
+        programs.download_debian(
+            "bookworm", packages, directory / "pool", dependencies=True, components="main non-free-firmware"
+        )
         # apt keeps a package under a name with %3a, and would decode that in a URL.
         for package in list(directory.glob("pool/*%*")):
             package.rename(package.with_name(package.name.replace("%", "_")))
@@ -143,7 +183,8 @@ def _debian_archive() -> Path:
             lines.append(f" {sha256(file)} {file.stat().st_size} {file.relative_to(suite)}\n")
         (suite / "Release").write_text(
             f"Codename: bookworm\nDate: {run('date', '-Ru').strip()}\nArchitectures: {ARCHITECTURE}\n"
-            f"Components: main non-free-firmware\nSHA256:\n{''.join(lines)}")
+            f"Components: main non-free-firmware\nSHA256:\n{''.join(lines)}"
+        )
 
     return cached(CACHE / "mirrors" / f"debian-{fingerprint(*packages)}", build, replaces="debian-*")
 
@@ -154,9 +195,12 @@ def _base_image() -> Path:
         "etc/apt/sources.list.d/debian.sources": APT_SOURCES,
         # The package of containerd must keep the lab's configuration.
         "etc/apt/apt.conf.d/lab": 'Dpkg::Options:: "--force-confold";\n',
-        "usr/sbin/policy-rc.d": "#!/bin/sh\nexit 101\n"}
-    minimal = roots.cached_root(CACHE / "debian-roots", [
-        "mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], "bookworm"])
+        "usr/sbin/policy-rc.d": "#!/bin/sh\nexit 101\n",
+    }
+    minimal = roots.cached_root(
+        CACHE / "debian-roots",
+        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], "bookworm"],
+    )
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as scratch:
@@ -165,8 +209,14 @@ def _base_image() -> Path:
             (tree / "etc/apt/sources.list").unlink()
             shutil.rmtree(tree / "etc/apt/apt.conf.d")
             for path, text in files.items():
-                run("install", "-D", "--mode=755" if text.startswith("#!") else "--mode=644", "/dev/stdin", tree / path,
-                    input=text)
+                run(
+                    "install",
+                    "-D",
+                    "--mode=755" if text.startswith("#!") else "--mode=644",
+                    "/dev/stdin",
+                    tree / path,
+                    input=text,
+                )
             image = f"{directory}/layout:base"
             run("umoci", "init", "--layout", directory / "layout")
             run("umoci", "new", "--image", image)

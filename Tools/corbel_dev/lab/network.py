@@ -52,8 +52,9 @@ IPv6AcceptRA=no
 def plug_in(name: str, number: int):
     """Creates the network namespace `name`, with an `eth0` that is connected to the bridge."""
     run("ip", "netns", "add", name)
-    run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "address", mac_address(number),
-        "netns", name)
+    run(
+        "ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "address", mac_address(number), "netns", name
+    )
     run("ip", "link", "set", name, "master", BRIDGE, "up")
 
 
@@ -64,8 +65,20 @@ def pull_cable(name: str):
 def set_uplink(address: str, is_up: bool):
     """Restores or cuts the connection between the hub and a host. The tests still reach the host, like its users."""
     for chain, end, port in [("INPUT", "--source", "--dport"), ("OUTPUT", "--destination", "--sport")]:
-        run("iptables", "--wait", "--delete" if is_up else "--append", chain, end, address, "--protocol", "tcp",
-            port, HUB_PORT, "--jump", "DROP")
+        run(
+            "iptables",
+            "--wait",
+            "--delete" if is_up else "--append",
+            chain,
+            end,
+            address,
+            "--protocol",
+            "tcp",
+            port,
+            HUB_PORT,
+            "--jump",
+            "DROP",
+        )
 
 
 def set_partitioned(name: str, is_partitioned: bool):
@@ -79,8 +92,21 @@ def degrade_uplink(address: str, megabits: int, loss: float):
     run("tc", "class", "add", "dev", BRIDGE, "parent", "1:", "classid", "1:1", "htb", "rate", f"{megabits}mbit")
     run("tc", "filter", "add", "dev", BRIDGE, "parent", "1:", "u32", "match", "ip", "dst", address, "flowid", "1:1")
     for chain, end in [("INPUT", "--source"), ("OUTPUT", "--destination")]:
-        run("iptables", "--append", chain, end, address, "--match", "statistic", "--mode", "random",
-            "--probability", loss, "--jump", "DROP")
+        run(
+            "iptables",
+            "--append",
+            chain,
+            end,
+            address,
+            "--match",
+            "statistic",
+            "--mode",
+            "random",
+            "--probability",
+            loss,
+            "--jump",
+            "DROP",
+        )
 
 
 def unplug(name: str):

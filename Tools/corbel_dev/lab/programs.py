@@ -21,7 +21,14 @@ from .shell import ARCHITECTURE, LabError, run
 KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or "1.33.4"
 NEXT_KUBERNETES = "1.34.3"
 KUBERNETES_PROGRAMS = [
-    "kubeadm", "kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"]
+    "kubeadm",
+    "kubelet",
+    "kubectl",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "kube-proxy",
+]
 RUNTIME_PROGRAMS = ["containerd", "containerd-shim-runc-v2", "runc"]
 KUBERNETES_RELEASES = "https://dl.k8s.io/release"
 COREDNS_RELEASES = "https://github.com/coredns/coredns/releases/download"
@@ -38,6 +45,7 @@ DOWNLOAD_TIMEOUT = 60
 
 def kubernetes(version: str = KUBERNETES) -> Path:
     """Returns a directory with the `KUBERNETES_PROGRAMS` of a version such as 1.33.4."""
+
     def build(directory: Path):
         mirror = os.environ.get("CORBEL_KUBERNETES_MIRROR")
         if not mirror and shutil.which("micromamba"):
@@ -54,6 +62,7 @@ def kubernetes(version: str = KUBERNETES) -> Path:
 
 def coredns() -> Path:
     """Returns a directory with `coredns`."""
+
     def build(directory: Path):
         mirror = os.environ.get("CORBEL_COREDNS_MIRROR")
         if not mirror and shutil.which("micromamba"):
@@ -71,6 +80,7 @@ def coredns() -> Path:
 
 def helm() -> Path:
     """Returns a directory with `helm` and its `LICENSE`."""
+
     def build(directory: Path):
         mirror = os.environ.get("CORBEL_HELM_MIRROR")
         if not mirror and shutil.which("micromamba"):
@@ -110,6 +120,7 @@ def runtime() -> Path:
     """Returns a directory with the `RUNTIME_PROGRAMS`: containerd 2 from Debian 14, and runc from Debian 12, since
     later builds of runc need a newer C library than hosts have. CORBEL_RUNTIME names a directory to use instead, such
     as one with the projects' static releases."""
+
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
             for suite, package in [("forky", "containerd"), ("bookworm", "runc")]:
@@ -123,10 +134,13 @@ def runtime() -> Path:
 
 
 def web_libraries() -> Path:
-    """Returns a directory with the libraries that the hub serves to the console, and their `LICENSE`, from Debian 13."""
+    """Returns a directory with the console's JavaScript libraries and their `LICENSE`, from Debian 13."""
     files = {
-        "xterm": ["nodejs/xterm/lib/xterm.js", "nodejs/xterm/css/xterm.css",
-                  "nodejs/xterm-addon-fit/lib/xterm-addon-fit.js"],
+        "xterm": [
+            "nodejs/xterm/lib/xterm.js",
+            "nodejs/xterm/css/xterm.css",
+            "nodejs/xterm-addon-fit/lib/xterm-addon-fit.js",
+        ],
         "chart.js": ["javascript/chart.js/chart.min.js"],
         "novnc": ["novnc/core", "novnc/vendor"],
     }
@@ -139,8 +153,11 @@ def web_libraries() -> Path:
             for library, sources in files.items():
                 (directory / library).mkdir()
                 run("cp", "--recursive", "--dereference", *[shared / source for source in sources], directory / library)
-            (directory / "LICENSE").write_text("\n".join(
-                f"--- {package}\n{(shared / 'doc' / package / 'copyright').read_text()}" for package in packages))
+            (directory / "LICENSE").write_text(
+                "\n".join(
+                    f"--- {package}\n{(shared / 'doc' / package / 'copyright').read_text()}" for package in packages
+                )
+            )
 
     return cached(CACHE / "programs/web-libraries", build)
 
@@ -153,8 +170,14 @@ def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: boo
             run("dpkg-deb", "--extract", package, root)
 
 
-def download_debian(suite: str, packages: list[str], pool: Path, dependencies: bool, architecture: str = ARCHITECTURE,
-                    components: str = "main"):
+def download_debian(
+    suite: str,
+    packages: list[str],
+    pool: Path,
+    dependencies: bool,
+    architecture: str = ARCHITECTURE,
+    components: str = "main",
+):
     """Downloads packages of a Debian release into the new directory `pool`.
 
     apt verifies the signatures. It uses the machine's proxy settings, but has its own sources, lists and state."""
@@ -165,17 +188,25 @@ def download_debian(suite: str, packages: list[str], pool: Path, dependencies: b
         (state / "status").touch()
         (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {DEBIAN_ARCHIVE} {suite} {components}\n")
         settings = {
-            "Dir::State": state, "Dir::State::status": state / "status", "Dir::Cache": state,
-            "Dir::Etc::SourceList": state / "sources.list", "Dir::Etc::SourceParts": state / "empty",
-            "Dir::Etc::Preferences": state / "status", "Dir::Etc::PreferencesParts": state / "empty",
-            "Acquire::Languages": "none", "Acquire::Retries": 3, "APT::Install-Recommends": "false",
-            "APT::Sandbox::User": "root", "APT::Architecture": architecture,
+            "Dir::State": state,
+            "Dir::State::status": state / "status",
+            "Dir::Cache": state,
+            "Dir::Etc::SourceList": state / "sources.list",
+            "Dir::Etc::SourceParts": state / "empty",
+            "Dir::Etc::Preferences": state / "status",
+            "Dir::Etc::PreferencesParts": state / "empty",
+            "Acquire::Languages": "none",
+            "Acquire::Retries": 3,
+            "APT::Install-Recommends": "false",
+            "APT::Sandbox::User": "root",
+            "APT::Architecture": architecture,
         }
         # The machine's hooks would update its own caches.
         (state / "apt.conf").write_text(
             "#clear APT::Update::Pre-Invoke;\n#clear APT::Update::Post-Invoke;\n"
             "#clear APT::Update::Post-Invoke-Success;\n#clear Acquire::IndexTargets::deb::DEP-11;\n"
-            + "".join(f'{name} "{value}";\n' for name, value in settings.items()))
+            + "".join(f'{name} "{value}";\n' for name, value in settings.items())
+        )
         apt = ["apt-get", "--quiet", "--yes", "--config-file", state / "apt.conf"]
         run(*apt, "update", "--error-on=any")
         fetch = ["install", "--download-only"] if dependencies else ["download"]
@@ -186,8 +217,21 @@ def download_debian(suite: str, packages: list[str], pool: Path, dependencies: b
 def _install_from_conda(packages: list[str], names: list[str], directory: Path, with_licenses: bool = False):
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
         prefix = Path(scratch, "prefix")
-        run("micromamba", "create", "--yes", "--quiet", "--no-deps", "--root-prefix", scratch, "--prefix", prefix,
-            "--override-channels", "--channel", "conda-forge", *packages)
+        run(
+            "micromamba",
+            "create",
+            "--yes",
+            "--quiet",
+            "--no-deps",
+            "--root-prefix",
+            scratch,
+            "--prefix",
+            prefix,
+            "--override-channels",
+            "--channel",
+            "conda-forge",
+            *packages,
+        )
         for name in names:
             shutil.copy(prefix / "bin" / name, directory)
         if with_licenses:
@@ -195,8 +239,13 @@ def _install_from_conda(packages: list[str], names: list[str], directory: Path, 
             licenses = Path(record["extracted_package_dir"], "info/licenses")
             # Some libraries require that their source is included, which makes for many other files.
             files = sorted(file for file in licenses.rglob("*") if file.name.startswith(("LICENSE", "NOTICE")))
-            (directory / "LICENSE").write_bytes(b"\n".join(
-                f"--- {file.relative_to(licenses)}\n".encode() + file.read_bytes() for file in files if file.is_file()))
+            (directory / "LICENSE").write_bytes(
+                b"\n".join(
+                    f"--- {file.relative_to(licenses)}\n".encode() + file.read_bytes()
+                    for file in files
+                    if file.is_file()
+                )
+            )
 
 
 def download_verified(url: str, file: Path):
@@ -206,8 +255,10 @@ def download_verified(url: str, file: Path):
     _download(url, file)
     actual = sha256(file)
     if actual != expected:
-        raise LabError(f"{url} has the SHA-256 checksum {actual}, but {url}.sha256 says {expected[:64]}. "
-                       "Try again, or use another mirror.")
+        raise LabError(
+            f"{url} has the SHA-256 checksum {actual}, but {url}.sha256 says {expected[:64]}. "
+            "Try again, or use another mirror."
+        )
 
 
 def _download(url: str, file: Path):
@@ -216,8 +267,10 @@ def _download(url: str, file: Path):
             shutil.copyfileobj(response, output)
             missing = response.length
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise LabError(f"cannot download {url}: {error}. Check the connection, or name a mirror with "
-                       "CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR or CORBEL_HELM_MIRROR.") from error
+        raise LabError(
+            f"cannot download {url}: {error}. Check the connection, or name a mirror with "
+            "CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR or CORBEL_HELM_MIRROR."
+        ) from error
     if missing:
         raise LabError(f"the download of {url} was interrupted, with {missing} bytes missing. Try again.")
 

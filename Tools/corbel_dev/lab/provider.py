@@ -21,9 +21,23 @@ class Certificates:
         self.ca, self.certificate, self.key = (directory / name for name in ["ca.crt", "tls.crt", "tls.key"])
         new = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"]
         run(*new, "-subj", "/CN=ca", "-keyout", directory / "ca.key", "-out", self.ca)
-        run(*new, "-subj", "/CN=provider", "-keyout", self.key, "-out", self.certificate, "-CA", self.ca,
-            "-CAkey", directory / "ca.key", "-addext", "basicConstraints=CA:FALSE",
-            "-addext", f"subjectAltName=IP:{address}")
+        run(
+            *new,
+            "-subj",
+            "/CN=provider",
+            "-keyout",
+            self.key,
+            "-out",
+            self.certificate,
+            "-CA",
+            self.ca,
+            "-CAkey",
+            directory / "ca.key",
+            "-addext",
+            "basicConstraints=CA:FALSE",
+            "-addext",
+            f"subjectAltName=IP:{address}",
+        )
 
     def serve(self, respond) -> str:
         """Starts a server, and returns its URL. `respond(request, body)` returns a status and JSON, one at a time."""
@@ -75,8 +89,13 @@ class Provider:
             if value != TEMPLATE.get(key):
                 return 422, {"reason": f"{key.title()}NotFound", "message": f"the lab has no {key} {value}"}
         if request.path == "/find":
-            return 200, {"instances": [{"name": name, "power": "On" if host.has_power else "Off"}
-                                       for name, host in list(self.hosts.items()) if name.startswith(body["owner"])]}
+            return 200, {
+                "instances": [
+                    {"name": name, "power": "On" if host.has_power else "Off"}
+                    for name, host in list(self.hosts.items())
+                    if name.startswith(body["owner"])
+                ]
+            }
         if request.path == "/create":
             self._create(body["name"], body["userData"], request.client_address[0])
         if request.path == "/delete":
@@ -93,6 +112,7 @@ class Provider:
 
 def connect(hub, provider) -> dict:
     """Stores a provider's credentials at the hub, and returns `spec.infrastructure`."""
-    hub.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "provider"},
-               "stringData": provider.credentials})
+    hub.apply(
+        {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "provider"}, "stringData": provider.credentials}
+    )
     return provider.infrastructure | {"credentialsFrom": {"name": "provider"}}

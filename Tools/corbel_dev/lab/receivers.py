@@ -34,16 +34,37 @@ class Receivers(ExitStack):
     def __enter__(self) -> "Receivers":
         self.directory.mkdir()
         subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-addext",
-             "subjectAltName=DNS:localhost", "-keyout", "key.pem", "-out", "cert.pem"],
-            cwd=self.directory, check=True, capture_output=True)
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-subj",
+                "/CN=localhost",
+                "-addext",
+                "subjectAltName=DNS:localhost",
+                "-keyout",
+                "key.pem",
+                "-out",
+                "cert.pem",
+            ],
+            cwd=self.directory,
+            check=True,
+            capture_output=True,
+        )
         (self.directory / "alertmanager.yml").write_text("{route: {receiver: none}, receivers: [{name: none}]}")
         try:
             self._webhook_port = self._serve_webhook()
             self._mail_port = self._start("/usr/bin/python3", "-I", __file__, "{port}")
             self._alertmanager_port = self._start(
-                "prometheus-alertmanager", "--config.file=alertmanager.yml", "--storage.path=data",
-                "--cluster.listen-address=", "--web.listen-address=127.0.0.1:{port}")
+                "prometheus-alertmanager",
+                "--config.file=alertmanager.yml",
+                "--storage.path=data",
+                "--cluster.listen-address=",
+                "--web.listen-address=127.0.0.1:{port}",
+            )
         except BaseException:
             self.close()
             raise
@@ -53,17 +74,26 @@ class Receivers(ExitStack):
         """Returns the AlertReceivers `hook`, `mail` and `alertmanager`, and their Secrets."""
         specs = {
             "hook": {"type": "Webhook", "url": f"http://127.0.0.1:{self._webhook_port}", "secretName": "hook"},
-            "mail": {"type": "Email", "url": f"smtp://localhost:{self._mail_port}", "secretName": "mail",
-                     "from": "hub@example.com", "to": ["ops@example.com", "night@example.com"],
-                     "caBundle": (self.directory / "cert.pem").read_text()},
+            "mail": {
+                "type": "Email",
+                "url": f"smtp://localhost:{self._mail_port}",
+                "secretName": "mail",
+                "from": "hub@example.com",
+                "to": ["ops@example.com", "night@example.com"],
+                "caBundle": (self.directory / "cert.pem").read_text(),
+            },
             "alertmanager": {"type": "Alertmanager", "url": f"http://127.0.0.1:{self._alertmanager_port}"},
         }
         secrets = {"hook": {"token": TOKEN, "path": PATH}, "mail": {"username": USER, "password": PASSWORD}}
         return [
-            *({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": data}
-              for name, data in secrets.items()),
-            *({"apiVersion": "corbel.dev/v1alpha1", "kind": "AlertReceiver", "metadata": {"name": name}, "spec": spec}
-              for name, spec in specs.items()),
+            *(
+                {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": data}
+                for name, data in secrets.items()
+            ),
+            *(
+                {"apiVersion": "corbel.dev/v1alpha1", "kind": "AlertReceiver", "metadata": {"name": name}, "spec": spec}
+                for name, spec in specs.items()
+            ),
         ]
 
     def mails(self) -> list[email.message.EmailMessage]:
@@ -102,9 +132,13 @@ class Receivers(ExitStack):
         with socket.create_server(("127.0.0.1", 0)) as probe:
             port = probe.getsockname()[1]
         log = self.directory / "log"
-        process = self.enter_context(subprocess.Popen(
-            [str(word).replace("{port}", str(port)) for word in command], cwd=self.directory,
-            stderr=self.enter_context(log.open("a"))))
+        process = self.enter_context(
+            subprocess.Popen(
+                [str(word).replace("{port}", str(port)) for word in command],
+                cwd=self.directory,
+                stderr=self.enter_context(log.open("a")),
+            )
+        )
         self.callback(process.kill)
         deadline = time.monotonic() + 60
         while process.poll() is None and time.monotonic() < deadline:
@@ -127,8 +161,15 @@ def serve_mail(port: int):
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain("cert.pem", "key.pem")
     Controller(
-        Mailbox("mail"), hostname="127.0.0.1", port=port, server_hostname="localhost", tls_context=context,
-        require_starttls=True, authenticator=authenticate, auth_required=True).start()
+        Mailbox("mail"),
+        hostname="127.0.0.1",
+        port=port,
+        server_hostname="localhost",
+        tls_context=context,
+        require_starttls=True,
+        authenticator=authenticate,
+        auth_required=True,
+    ).start()
     threading.Event().wait()
 
 

@@ -47,8 +47,10 @@ def _disk(directory: Path):
 def _kernel():
     version = "v2" if cgroups.is_v2() else "v1"
     if missing := cgroups.REQUIRED - cgroups.controllers():
-        yield (f"cgroup {version} lacks the controllers {', '.join(sorted(missing))}. "
-               "Enable them on the kernel's command line, with cgroup_enable=NAME")
+        yield (
+            f"cgroup {version} lacks the controllers {', '.join(sorted(missing))}. "
+            "Enable them on the kernel's command line, with cgroup_enable=NAME"
+        )
     if os.geteuid() == 0 and not all(os.access(parent, os.W_OK) for parent in cgroups.parents()):
         yield f"{cgroups.ROOT} is read-only. In a container, the lab needs --privileged"
     # Only the real root group lacks this file.

@@ -35,9 +35,15 @@ def root(recipe: str) -> Path:
 def bootstrap_command(recipe: str) -> list[str]:
     """Returns the command that installs a recipe, without its last argument, which is the directory."""
     included = ",".join(packages(recipe))
-    return ["mmdebstrap", "--variant=minbase", "--components=main,non-free-firmware", f"--include={included}",
-            *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
-            "--aptopt=Apt::Install-Recommends false", _recipes()[recipe][0]]
+    return [
+        "mmdebstrap",
+        "--variant=minbase",
+        "--components=main,non-free-firmware",
+        f"--include={included}",
+        *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
+        "--aptopt=Apt::Install-Recommends false",
+        _recipes()[recipe][0],
+    ]
 
 
 def packages(recipe: str) -> list[str]:

@@ -56,8 +56,14 @@ class Kubernetes(Image):
     """Kubernetes, with all container images of the lab's cluster."""
 
 
-def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False,
-           isolated: bool = False, release: Path | None = None) -> System:
+def system(
+    version: str,
+    broken: bool = False,
+    recipe: str = "lab",
+    hub: bool = False,
+    isolated: bool = False,
+    release: Path | None = None,
+) -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
@@ -98,6 +104,7 @@ def write_plain_root(tree: Path, files: dict[str, str]):
 
 def signing_key(name: str = "lab") -> Path:
     """Returns a private key, whose public key has the suffix `.pub`. Local management needs signed content."""
+
     def build(directory: Path):
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", directory / "bundle.key")
         run("openssl", "pkey", "-in", directory / "bundle.key", "-pubout", "-out", directory / "bundle.pub")
@@ -151,8 +158,16 @@ def _kubernetes(version: str, runtime: bool) -> Kubernetes:
         files = sources | {f"{file.parent.name}.tar": file for file in archives} | {file.name: file for file in own}
         for name, file in files.items():
             (os.link if file.is_relative_to(CACHE) else shutil.copy)(file, scratch / name)
-        return ["kubernetes", "--distribution", distribution.NAME, "--from", scratch, "--images", scratch,
-                "--for-containers"]
+        return [
+            "kubernetes",
+            "--distribution",
+            distribution.NAME,
+            "--from",
+            scratch,
+            "--images",
+            scratch,
+            "--for-containers",
+        ]
 
     # The names of the archives' directories cover the cached programs too.
     inputs = [archive.parent.name for archive in archives] + list(runtime_files.values())
@@ -167,10 +182,25 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "", bui
     """Returns the fields of an `Image`, with more `values` in its pack.
 
     `prepare` fills a temporary directory, and returns the arguments of `corbel image`."""
+
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as scratch:
-            built = json.loads(run(builder, "image", *prepare(Path(scratch)), "--version", version, "--no-push",
-                                   "--key", signing_key(), "--out", directory / "image.img", "--output", "json"))
+            built = json.loads(
+                run(
+                    builder,
+                    "image",
+                    *prepare(Path(scratch)),
+                    "--version",
+                    version,
+                    "--no-push",
+                    "--key",
+                    signing_key(),
+                    "--out",
+                    directory / "image.img",
+                    "--output",
+                    "json",
+                )
+            )
         built["pack"]["spec"]["values"] += values
         (directory / "pack.json").write_text(json.dumps(built["pack"]))
         (directory / "digest").write_text(built["image"].rpartition(":")[2])
@@ -198,8 +228,14 @@ def write_programs(directory: Path) -> Path:
 
 def write_packages(directory: Path, release: Path, version: str):
     """Writes the Debian packages of the programs in `release`."""
-    run(PROJECT / "packaging/build-deb", release, PROJECT / "LICENSE", version, directory,
-        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"})
+    run(
+        PROJECT / "packaging/build-deb",
+        release,
+        PROJECT / "LICENSE",
+        version,
+        directory,
+        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"},
+    )
 
 
 def _containerd_configuration() -> str:

@@ -82,7 +82,8 @@ class Traffic:
                 self._nodes_requested = requested
                 self.nodes = {
                     name(node): node["status"]["addresses"][0]["address"]
-                    for node in nodes if is_ready(node) and not field(node, "spec", "unschedulable")
+                    for node in nodes
+                    if is_ready(node) and not field(node, "spec", "unschedulable")
                 }
 
     def _record_api_gap(self):

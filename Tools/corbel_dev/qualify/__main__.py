@@ -60,8 +60,10 @@ def _run(chosen: list[Suite], commit: str, estimates: dict[str, float], options:
     previous = _results_of(commit)
     passed = [] if options.again else [name for name, result in previous.items() if result.is_success]
     due = [suite for suite in chosen if not suite.blocker and suite.name not in passed]
-    print(f"Commit {commit}: {len(due)} of {len(chosen)} suites are due. Ctrl-C stops, and the same command continues.",
-          file=sys.stderr)
+    print(
+        f"Commit {commit}: {len(due)} of {len(chosen)} suites are due. Ctrl-C stops, and the same command continues.",
+        file=sys.stderr,
+    )
     # `make release` needs a clean tree. The saved results bring the rows back.
     page = PROJECT / PAGE
     committed = _git("show", f"HEAD:{PAGE}") + "\n"
@@ -73,8 +75,11 @@ def _run(chosen: list[Suite], commit: str, estimates: dict[str, float], options:
 
 def _report(everything: list[Suite], chosen: list[Suite], commit: str) -> list[Result]:
     """Writes the table and the JUnit report, and returns the results of the chosen suites on this commit."""
+
     def rows(listed: list[Suite], known: dict[str, Result], reason: str) -> list[Result]:
-        return [known.get(suite.name) or Result(suite.name, NOT_RUN, detail=suite.blocker or reason) for suite in listed]
+        return [
+            known.get(suite.name) or Result(suite.name, NOT_RUN, detail=suite.blocker or reason) for suite in listed
+        ]
 
     page = PROJECT / PAGE
     last = results.newest(results.read_table(page.read_text()) + results.saved(DIRECTORY))

@@ -63,8 +63,10 @@ def write_table(page: str, results: list[Result]) -> str:
             lines.append(f"| `{result.suite}` | not run: {result.detail} | | | |")
         else:
             outcome = result.outcome if result.outcome == PASSED else f"**{result.outcome}**"
-            lines.append(f"| `{result.suite}` | {outcome} | {result.commit} | {result.date} | {result.seconds / 60:.1f} |")
-    return "\n".join([page[:page.index(START)] + START, *lines, "", page[page.index(END):]])
+            lines.append(
+                f"| `{result.suite}` | {outcome} | {result.commit} | {result.date} | {result.seconds / 60:.1f} |"
+            )
+    return "\n".join([page[: page.index(START)] + START, *lines, "", page[page.index(END) :]])
 
 
 def summary(results: list[Result]) -> str:
@@ -75,11 +77,19 @@ def summary(results: list[Result]) -> str:
 def junit(results: list[Result]) -> bytes:
     """Returns a report with a test case for each suite. `flakyFailure` is the element of Maven Surefire."""
     outcomes = [result.outcome for result in results]
-    root = ElementTree.Element("testsuite", name="corbel", tests=str(len(results)), errors="0",
-                               failures=str(outcomes.count(FAILED)), skipped=str(outcomes.count(NOT_RUN)))
+    root = ElementTree.Element(
+        "testsuite",
+        name="corbel",
+        tests=str(len(results)),
+        errors="0",
+        failures=str(outcomes.count(FAILED)),
+        skipped=str(outcomes.count(NOT_RUN)),
+    )
     for result in results:
         group, _, name = result.suite.rpartition("/")
-        case = ElementTree.SubElement(root, "testcase", classname=group or name, name=name, time=f"{result.seconds:.0f}")
+        case = ElementTree.SubElement(
+            root, "testcase", classname=group or name, name=name, time=f"{result.seconds:.0f}"
+        )
         if result.outcome == NOT_RUN:
             ElementTree.SubElement(case, "skipped", message=result.detail)
         elif result.outcome != PASSED:

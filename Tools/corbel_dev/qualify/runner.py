@@ -34,8 +34,14 @@ class Attempt:
         environment = {name: value for name, value in os.environ.items() if name not in CALLER_VARIABLES}
         with open(self.log, "w") as log:
             # It stays in the terminal's process group, where sudo can read a password and Ctrl-C reaches it.
-            self.process = subprocess.Popen(suite.command, cwd=PROJECT, env=environment | {"PYTHONUNBUFFERED": "1"},
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                suite.command,
+                cwd=PROJECT,
+                env=environment | {"PYTHONUNBUFFERED": "1"},
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
 
     @property
     def seconds(self) -> float:
@@ -80,8 +86,15 @@ class Runner:
 
     `previous` has the earlier results on this commit, and `estimates` the seconds of each suite."""
 
-    def __init__(self, directory: Path, commit: str, previous: dict[str, Result], estimates: dict[str, float],
-                 cores: int, attempts: int):
+    def __init__(
+        self,
+        directory: Path,
+        commit: str,
+        previous: dict[str, Result],
+        estimates: dict[str, float],
+        cores: int,
+        attempts: int,
+    ):
         self._directory, self._commit, self._estimates = directory, commit, estimates
         self._cores, self._attempts = cores, attempts
         self._results = dict(previous)
@@ -117,7 +130,10 @@ class Runner:
 
     def _start_what_fits(self):
         while self._waiting:
-            if sum(self._share(attempt.suite) for attempt in self._running) + self._share(self._waiting[0]) > self._cores:
+            if (
+                sum(self._share(attempt.suite) for attempt in self._running) + self._share(self._waiting[0])
+                > self._cores
+            ):
                 return
             self._running.append(Attempt(self._waiting.pop(0), 1, self._directory))
             self._say(f"{self._running[-1].suite.name} starts")
@@ -144,8 +160,10 @@ class Runner:
 
     def _say(self, text: str):
         left = [(suite, self._estimates[suite.name]) for suite in self._waiting]
-        left += [(each.suite, max(self._estimates[each.suite.name] - each.seconds, each.seconds / 4))
-                 for each in self._running]
+        left += [
+            (each.suite, max(self._estimates[each.suite.name] - each.seconds, each.seconds / 4))
+            for each in self._running
+        ]
         shared = sum(seconds * self._share(suite) for suite, seconds in left) / self._cores
         estimate = f", about {_duration(max(shared, *(seconds for _, seconds in left)))} left" if left else ""
         print(f"[{self._total - len(left)}/{self._total}{estimate}] {text}", file=sys.stderr, flush=True)

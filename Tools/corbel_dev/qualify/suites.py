@@ -28,14 +28,17 @@ def all_suites() -> list[Suite]:
     """Returns the suites in the order in which they run: first those that find the most in the least time."""
     return [
         *map(_target, ["check", "docs", "workflows", "test"]),
-        *(Suite(f"simulator/{world}", ("make", "fresh-seeds", f"WORLD={world}", f"SEEDS={seeds}"))
-          for world, seeds in WORLDS.items()),
+        *(
+            Suite(f"simulator/{world}", ("make", "fresh-seeds", f"WORLD={world}", f"SEEDS={seeds}"))
+            for world, seeds in WORLDS.items()
+        ),
         *map(_target, ["script-test", "lab-test", "conformance", "store-test-long", "provider-test"]),
         *map(_target, ["fuzz-parsers", "fuzz-hub"]),
         *_scenarios(),
         *map(_target, ["browser-test", "e2e-minors", "scan"]),
         *_machines(),
-        _target("corpus", PACKS="PALETTE_PACKS"), _target("stack", PACKS="PACKS"),
+        _target("corpus", PACKS="PALETTE_PACKS"),
+        _target("stack", PACKS="PACKS"),
         _target("cloud-configs", CANVOS="CANVOS", KAIROS_DOCS="KAIROS_DOCS"),
         _target("release-test"),
     ]
@@ -52,8 +55,12 @@ def _scenarios() -> list[Suite]:
     listed = json.loads(run(PROJECT / "Tools/python", "-m", "System.e2e.catalogue", "--json"))
     listed.sort(key=lambda scenario: (scenario["onRequest"], not scenario["isSmall"]))
     return [
-        Suite(f"{'e2e-extra' if scenario['onRequest'] else 'e2e'}/{scenario['name']}",
-              ("make", "e2e", f"SCENARIO={scenario['name']}"), 1 if scenario["isSmall"] else 2, scenario["blocker"])
+        Suite(
+            f"{'e2e-extra' if scenario['onRequest'] else 'e2e'}/{scenario['name']}",
+            ("make", "e2e", f"SCENARIO={scenario['name']}"),
+            1 if scenario["isSmall"] else 2,
+            scenario["blocker"],
+        )
         for scenario in listed
     ]
 
@@ -61,14 +68,17 @@ def _scenarios() -> list[Suite]:
 def _machines() -> list[Suite]:
     names = sorted(file.stem.removeprefix("test_") for file in (PROJECT / "Tests/System/machines").glob("test_*.py"))
     return [
-        Suite(f"vm/{'+'.join(group).replace('_', '-')}",
-              ("make", "vm-test", "ONLY=" + " or ".join(f"test_{name}.py" for name in group)))
+        Suite(
+            f"vm/{'+'.join(group).replace('_', '-')}",
+            ("make", "vm-test", "ONLY=" + " or ".join(f"test_{name}.py" for name in group)),
+        )
         for group in [*([name] for name in names if name not in TOGETHER), TOGETHER]
     ]
 
 
 def select(suites: list[Suite], only: str) -> list[Suite]:
     """Returns the suites that a word of `only` names, by their whole names or either half. No word selects all."""
+
     def matches(suite: Suite, word: str) -> bool:
         return any(fnmatch.fnmatchcase(part, word) for part in [suite.name, *suite.name.split("/")])
 

@@ -39,6 +39,7 @@ mkdir -p "$data"
 # it, the restart leads back to the previous OS image.
 #
 # Only the disks of hosts are read, since any other disk may be broken and delay every boot.
+# shellcheck disable=SC2046 # Each partition is one argument.
 copies=$(disk=/sys/class/block; blkid --cache-file /dev/null --output device --match-token \
     "PARTUUID=$(blkid --match-tag PARTUUID --output value "$data_device")" $(partition CORBEL_DATA)) || copies=
 # A multipath disk appears once for each path, always with the same worldwide name. The kernel itself combines the paths

@@ -49,8 +49,14 @@ def create(directory: Path, later_systems: list[dict]):
         # A bundle follows a cluster's own values, which decide the images, only if it is made for that cluster.
         clusters = [_model_cluster(number, image.version) for number, image in enumerate(images)]
         hub.apply(*(profiles.infrastructure(image.version) for image in images), *profiles.add_ons(), *clusters)
-        hub.corbel("bundle", "create", directory / FILE, "--key", systems.signing_key(),
-                   *(f"--cluster={cluster['metadata']['name']}" for cluster in clusters))
+        hub.corbel(
+            "bundle",
+            "create",
+            directory / FILE,
+            "--key",
+            systems.signing_key(),
+            *(f"--cluster={cluster['metadata']['name']}" for cluster in clusters),
+        )
     finally:
         hub.kill()
         shutil.rmtree(hub.data, ignore_errors=True)
@@ -63,9 +69,16 @@ def _model_cluster(number: int, version: str) -> dict:
 
 
 def _push_lab_packs(hub: Hub, crds: str):
-    hub.corbel("pack", "push", "-", "--name=csi-hostpath", "--pack-version=1.17.0", "--layer=csi",
-               "--target-namespace=kube-system",
-               input=f"{crds}\n---\n{(profiles.FILES / 'csi-hostpath.yaml').read_text()}")
+    hub.corbel(
+        "pack",
+        "push",
+        "-",
+        "--name=csi-hostpath",
+        "--pack-version=1.17.0",
+        "--layer=csi",
+        "--target-namespace=kube-system",
+        input=f"{crds}\n---\n{(profiles.FILES / 'csi-hostpath.yaml').read_text()}",
+    )
     hub.corbel("apply", "-f", PACKS / "nginx.yaml")
     containers.write_layout(hub.data / "nginx", containers.nginx_image())
     hub.corbel("image", "push", hub.data / "nginx", containers.NGINX_IMAGE)
@@ -96,8 +109,10 @@ def _snapshot_crds() -> str:
     try:
         return "\n---\n".join(urlopen(url, timeout=60).read().decode() for url in SNAPSHOT_CRDS)
     except OSError as error:
-        raise LabError(f"cannot download the CRDs of volume snapshots: {error}. Without access to the internet, "
-                       "set CONTENT=DIR: see docs/development/lab.md") from None
+        raise LabError(
+            f"cannot download the CRDs of volume snapshots: {error}. Without access to the internet, "
+            "set CONTENT=DIR: see docs/development/lab.md"
+        ) from None
 
 
 def content(path: str) -> Path:

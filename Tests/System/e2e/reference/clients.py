@@ -36,7 +36,7 @@ def resolve_name():
             client.send(query)
             _, flags, _, records = struct.unpack_from("!4H", client.recv(512))
             if not records:
-                raise LabError(f"{NAME} has no address: response code {flags & 0xf}")
+                raise LabError(f"{NAME} has no address: response code {flags & 0xF}")
             return
     raise LabError(f"{DNS_ADDRESS}:53 does not respond")
 
@@ -65,5 +65,5 @@ def _repeating(test: Scenario, what: str, request: Callable[[], None]):
         with checks.sampling(lambda: requests.submit(attempt), INTERVAL):
             yield
     summary = f"{len(failures)} of {len(failures) + len(durations)} failed, slowest {max(durations, default=0):.1f} s"
-    examples = failures[::len(failures) // 20 + 1]
+    examples = failures[:: len(failures) // 20 + 1]
     test.check(f"no {what} fails", bool(durations) and not failures, "\n".join([summary, *examples]))

@@ -20,8 +20,11 @@ def infrastructure(version: str) -> dict:
     packs = {"os": {"name": "system", "version": version}, "k8s": distribution.pack()}
     spec = _example("infrastructure")
     layers = [layer | {"pack": packs.get(layer["type"], layer["pack"])} for layer in spec["layers"]]
-    return resource("ClusterProfile", f"infrastructure-{version}",
-                    spec | {"profileName": "infrastructure", "version": version, "layers": layers})
+    return resource(
+        "ClusterProfile",
+        f"infrastructure-{version}",
+        spec | {"profileName": "infrastructure", "version": version, "layers": layers},
+    )
 
 
 def add_ons() -> list[dict]:
@@ -35,8 +38,11 @@ def cluster(version: str = FIRST_VERSION, **values: dict) -> dict:
         {
             "name": profile["spec"].get("profileName", profile["metadata"]["name"]),
             "version": profile["spec"]["version"],
-            "layers": [{"name": layer["name"], "values": json.dumps(values[layer["name"]])}
-                       for layer in profile["spec"]["layers"] if layer["name"] in values],
+            "layers": [
+                {"name": layer["name"], "values": json.dumps(values[layer["name"]])}
+                for layer in profile["spec"]["layers"]
+                if layer["name"] in values
+            ],
         }
         for profile in [infrastructure(version), *add_ons()]
     ]
@@ -54,8 +60,15 @@ def merged(base, changes):
 def read(file: Path) -> list[dict]:
     """Returns the documents of a YAML file. kubectl parses them, since the lab uses only Python's standard library."""
     items = "".join(f"-\n{textwrap.indent(text, '  ')}\n" for text in file.read_text().split("\n---\n"))
-    parsed = kubectl(Path(os.devnull), "label", "--local", "--filename=-", "--output=json", "parsed=true",
-                     input=f"apiVersion: v1\nkind: File\nmetadata: {{name: file}}\ndocuments:\n{items}")
+    parsed = kubectl(
+        Path(os.devnull),
+        "label",
+        "--local",
+        "--filename=-",
+        "--output=json",
+        "parsed=true",
+        input=f"apiVersion: v1\nkind: File\nmetadata: {{name: file}}\ndocuments:\n{items}",
+    )
     return json.loads(parsed)["documents"]
 
 

@@ -13,8 +13,13 @@ from . import bundle, clients, profiles, volumes
 
 DATA = "order 1"
 # In place of what Portworx and the initiators of iSCSI and NVMe keep on a host.
-MARKERS = ["/etc/pwx/.private.json", "/etc/iscsi/marker", "/etc/nvme/marker", "/etc/multipath/wwids",
-           "/etc/systemd/system/portworx.service"]
+MARKERS = [
+    "/etc/pwx/.private.json",
+    "/etc/iscsi/marker",
+    "/etc/nvme/marker",
+    "/etc/multipath/wwids",
+    "/etc/systemd/system/portworx.service",
+]
 
 
 class Site:
@@ -74,8 +79,12 @@ class Site:
         self.check_markers()
 
     def check_markers(self):
-        lost = [f"{host.name}:{marker}" for host in self.hosts for marker in MARKERS
-                if not host.path(marker).exists() or host.path(marker).read_text() != f"# {host.name}\n"]
+        lost = [
+            f"{host.name}:{marker}"
+            for host in self.hosts
+            for marker in MARKERS
+            if not host.path(marker).exists() or host.path(marker).read_text() != f"# {host.name}\n"
+        ]
         self.test.check("each host still has the files of storage products in /etc", not lost, lost or "")
 
     def expect_working(self):

@@ -15,19 +15,33 @@ SNAPSHOTS = "/apis/snapshot.storage.k8s.io/v1/namespaces/default/volumesnapshots
 def start(test: Scenario, workload: str = WORKLOAD, **claim):
     """Starts a pod with a new volume. `claim` has further fields of its PersistentVolumeClaim."""
     container = {
-        "name": workload, "image": NGINX_IMAGE, "command": ["sh", "-c", "trap exit TERM QUIT; sleep 86400 & wait"],
+        "name": workload,
+        "image": NGINX_IMAGE,
+        "command": ["sh", "-c", "trap exit TERM QUIT; sleep 86400 & wait"],
         "volumeMounts": [{"name": "data", "mountPath": "/data"}],
     }
-    claim |= {"storageClassName": "hostpath", "accessModes": ["ReadWriteOnce"],
-              "resources": {"requests": {"storage": "16Mi"}}}
-    test.lab.site.kubectl("apply", "-f", "-", input=json.dumps({
-        "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": workload, "namespace": "default"},
-        "spec": {
-            "selector": {"matchLabels": {"app": workload}},
-            "template": {"metadata": {"labels": {"app": workload}}, "spec": {"containers": [container]}},
-            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
-        },
-    }))
+    claim |= {
+        "storageClassName": "hostpath",
+        "accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": "16Mi"}},
+    }
+    test.lab.site.kubectl(
+        "apply",
+        "-f",
+        "-",
+        input=json.dumps(
+            {
+                "apiVersion": "apps/v1",
+                "kind": "StatefulSet",
+                "metadata": {"name": workload, "namespace": "default"},
+                "spec": {
+                    "selector": {"matchLabels": {"app": workload}},
+                    "template": {"metadata": {"labels": {"app": workload}}, "spec": {"containers": [container]}},
+                    "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+                },
+            }
+        ),
+    )
 
 
 def write(test: Scenario, text: str):
@@ -54,8 +68,11 @@ def expect_restore(test: Scenario, text: str):
     test.require("Corbel has taken volume snapshots before the updates", bool(ready), len(ready))
     write(test, "overwritten")
     last = max(ready, key=lambda item: item["metadata"]["creationTimestamp"])
-    start(test, "restored",
-          dataSource={"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": name(last)})
+    start(
+        test,
+        "restored",
+        dataSource={"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": name(last)},
+    )
     expect_data(test, text, "restored")
 
 

@@ -18,12 +18,25 @@ def run(test: Scenario):
     lab = test.lab
     host = lab.add_plain_machine()
     # Until then, the host's first process may still see the files of the lab's own machine.
-    test.expect("the machine runs Debian", lambda: (
-        "active" in host.run("sh", "-c", "[ -x /root/corbel-agent ] && systemctl is-active multi-user.target"), ""))
+    test.expect(
+        "the machine runs Debian",
+        lambda: (
+            "active" in host.run("sh", "-c", "[ -x /root/corbel-agent ] && systemctl is-active multi-user.target"),
+            "",
+        ),
+    )
     before = system_files(host)
     hub = {"url": lab.hub.url, "ca": lab.hub.ca.read_text(), "token": lab.hub.corbel("token", "create").strip()}
-    host.run("/root/corbel", "agent", "install", "--path", PATH, "--user-data", "-",
-             input=json.dumps({"corbel": {"name": host.name, "hub": hub}}))
+    host.run(
+        "/root/corbel",
+        "agent",
+        "install",
+        "--path",
+        PATH,
+        "--user-data",
+        "-",
+        input=json.dumps({"corbel": {"name": host.name, "hub": hub}}),
+    )
     test.expect("the hub registers it", lambda: (host.name in lab.registered_hosts(), ""))
 
     profile = lab.hub.api.get(f"{CORBEL_API}/clusterprofiles/{PROFILE}-{FIRST_VERSION}")["spec"] | {"version": "2.0.0"}
@@ -32,8 +45,9 @@ def run(test: Scenario):
     lab.hub.apply(resource("ClusterProfile", f"{PROFILE}-2.0.0", profile))
     test.create_cluster([control_plane([host])], profiles=[{"name": PROFILE, "version": "2.0.0"}])
     test.check(f"Kubernetes is below {PATH}", any(host.path(f"{PATH}/data/kubernetes").iterdir()))
-    test.check("the machine has its name, and has not rebooted",
-               host.run("uname", "-n") == "debian\n" and len(host.boots) == 1)
+    test.check(
+        "the machine has its name, and has not rebooted", host.run("uname", "-n") == "debian\n" and len(host.boots) == 1
+    )
     refusal = host.run("sh", "-c", "! /root/corbel agent remove 2>&1")
     test.check("the agent of a member cannot be removed", "is in a cluster" in refusal, refusal)
 

@@ -33,8 +33,9 @@ def run(test: Scenario):
     expect_version(test, FIRST_VERSION, [control, worker])
     first_password = password(test)
     system = f"/var/lib/corbel/content/blobs/systems/{systems.system(FIRST_VERSION).digest}"
-    test.expect(f"{control.name} keeps the OS image for new hosts",
-                lambda: (control.path(system).exists(), ""), PROVISIONING)
+    test.expect(
+        f"{control.name} keeps the OS image for new hosts", lambda: (control.path(system).exists(), ""), PROVISIONING
+    )
     stored = sum(blob.stat().st_size for blob in (hub.data / "registry/blobs").rglob("[0-9a-f]*") if blob.is_file())
     # The host has all chunks of the OS image in its slot.
     check_sent_once(test, network.bytes_from_hub(), stored - control.path(system).stat().st_size)
@@ -79,8 +80,16 @@ def create_bundles(directory: Path, versions=(FIRST_VERSION, NEXT_VERSION), size
             hub.corbel("pack", "push", chart)
             hub.apply(profile(version))
             bundle = directory / f"{version}.tar"
-            hub.corbel("bundle", "create", bundle, "--profile", f"{PROFILE}:{version}",
-                       "--key", directory / "bundle.key", *since)
+            hub.corbel(
+                "bundle",
+                "create",
+                bundle,
+                "--profile",
+                f"{PROFILE}:{version}",
+                "--key",
+                directory / "bundle.key",
+                *since,
+            )
             since = ["--since", bundle]
     finally:
         hub.kill()
@@ -98,15 +107,21 @@ def push_image(hub: Hub, directory: Path, image: containers.Image) -> str:
 
 def profile(version: str) -> dict:
     values = f"pack:\n  namespace: till\ncharts:\n  till:\n    excludedNodes: [{SPARE}]\n"
-    return resource("ClusterProfile", f"{PROFILE}-{version}", {
-        "profileName": PROFILE, "type": "full", "version": version,
-        "layers": [
-            {"name": "os", "type": "os", "pack": {"name": "system", "version": FIRST_VERSION}},
-            {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
-            {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
-            {"name": "till", "type": "addon", "pack": {"name": "till", "version": version}, "values": values},
-        ],
-    })
+    return resource(
+        "ClusterProfile",
+        f"{PROFILE}-{version}",
+        {
+            "profileName": PROFILE,
+            "type": "full",
+            "version": version,
+            "layers": [
+                {"name": "os", "type": "os", "pack": {"name": "system", "version": FIRST_VERSION}},
+                {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
+                {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
+                {"name": "till", "type": "addon", "pack": {"name": "till", "version": version}, "values": values},
+            ],
+        },
+    )
 
 
 def push(hub: Hub, directory: Path, version: str) -> int:
@@ -123,8 +138,11 @@ def password(test: Scenario) -> str:
 
 
 def check_sent_once(test: Scenario, sent: int, size: int):
-    test.check("the hub has sent each blob once", abs(sent - size) < LAYER_BYTES / 2,
-               f"{sent >> 20} MiB for {size >> 20} MiB of blobs")
+    test.check(
+        "the hub has sent each blob once",
+        abs(sent - size) < LAYER_BYTES / 2,
+        f"{sent >> 20} MiB for {size >> 20} MiB of blobs",
+    )
 
 
 def expect_version(test: Scenario, version: str, hosts: list[Host]):
@@ -132,8 +150,9 @@ def expect_version(test: Scenario, version: str, hosts: list[Host]):
 
     def runs():
         pods = site.items("/api/v1/namespaces/till/pods?labelSelector=app%3Dtill")
-        found = sorted((pod["spec"].get("nodeName"), pod["spec"]["containers"][0]["image"])
-                       for pod in pods if is_ready(pod))
+        found = sorted(
+            (pod["spec"].get("nodeName"), pod["spec"]["containers"][0]["image"]) for pod in pods if is_ready(pod)
+        )
         return found == [(host.name, image) for host in hosts], found
 
     def has_migrated():

@@ -80,6 +80,7 @@ def set_health(test: Scenario, **fields):
 
 def expect_delivered(test: Scenario, receivers: Receivers, name: str, state: str, cause: str = ""):
     """Expects that all three receivers know the state of an alert or an event, and that the hub names its cause."""
+
     def delivered():
         posts = [post for post in receivers.posts if post["name"] == name]
         if not posts or posts[-1]["state"] != state:

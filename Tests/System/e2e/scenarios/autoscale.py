@@ -21,9 +21,11 @@ def run(test: Scenario):
     lab = test.lab
     [spare] = test.start_hosts(1)
     provider = Provider(Certificates(lab.directory / "provider", HUB_ADDRESS), lab.add_host)
-    pools = [control_plane([], replicas=1, machineTemplate=TEMPLATE),
-             autoscaled("virtual", [], minReplicas=1, maxReplicas=2, machineTemplate=TEMPLATE),
-             autoscaled("metal", [spare], minReplicas=0, maxReplicas=1)]
+    pools = [
+        control_plane([], replicas=1, machineTemplate=TEMPLATE),
+        autoscaled("virtual", [], minReplicas=1, maxReplicas=2, machineTemplate=TEMPLATE),
+        autoscaled("metal", [spare], minReplicas=0, maxReplicas=1),
+    ]
     cluster = edge_cluster(pools, infrastructure=connect(lab.hub, provider))
     lab.hub.apply(profile(lab, systems.system(FIRST_VERSION)), cluster)
     test.expect_green([CONTROL, FIRST], PROVISIONING)
@@ -54,8 +56,10 @@ def run(test: Scenario):
     test.expect("without it, the pool shrinks to its minimum", lambda: has(grown[:2]))
 
     lab.hub.start()
-    test.expect("the hub learns of the new machine", lambda: (
-        {item["name"] for item in lab.cluster()["status"]["instances"]} == set(provider.hosts), ""))
+    test.expect(
+        "the hub learns of the new machine",
+        lambda: ({item["name"] for item in lab.cluster()["status"]["instances"]} == set(provider.hosts), ""),
+    )
     test.expect_green(grown[:2])
     by_hub = [creator == HUB_ADDRESS for creator in provider.creators]
     test.check("the hub has created the first machine, and the site three", by_hub == [True] + 3 * [False], by_hub)
@@ -75,14 +79,31 @@ def autoscaled(title: str, hosts: list, **fields) -> dict:
 def fill(test: Scenario, title: str, replicas: int):
     """Starts pods for a pool that each request more than half of a host's memory."""
     kibibytes = int(test.lab.nodes()[0]["status"]["allocatable"]["memory"].removesuffix("Ki"))
-    container = {"name": "load", "image": NGINX_IMAGE, "command": ["sleep", "86400"],
-                 "resources": {"requests": {"memory": f"{kibibytes * 3 // 5}Ki"}}}
+    container = {
+        "name": "load",
+        "image": NGINX_IMAGE,
+        "command": ["sleep", "86400"],
+        "resources": {"requests": {"memory": f"{kibibytes * 3 // 5}Ki"}},
+    }
     labels = {"pool": title}
     pod = {"nodeSelector": labels, "terminationGracePeriodSeconds": 1, "containers": [container]}
-    test.lab.site.kubectl("create", "-f", "-", input=json.dumps({
-        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": title},
-        "spec": {"replicas": replicas, "selector": {"matchLabels": labels},
-                 "template": {"metadata": {"labels": labels}, "spec": pod}}}))
+    test.lab.site.kubectl(
+        "create",
+        "-f",
+        "-",
+        input=json.dumps(
+            {
+                "apiVersion": "apps/v1",
+                "kind": "Deployment",
+                "metadata": {"name": title},
+                "spec": {
+                    "replicas": replicas,
+                    "selector": {"matchLabels": labels},
+                    "template": {"metadata": {"labels": labels}, "spec": pod},
+                },
+            }
+        ),
+    )
 
 
 def nodes_of(test: Scenario, title: str) -> list:

@@ -33,8 +33,12 @@ def run(test: Scenario):
     lab.hub.apply(edge_cluster([control_plane(hosts)], update=POLICY | {"revertLayers": True}))
     for version, title, manifest, causes in [
         ("1.0.2", "an image that does not exist", deployment(image=f"{NGINX_IMAGE}-gone"), ["cannot get its image"]),
-        ("1.0.3", "a pod that does not fit", deployment(resources={"requests": {"cpu": "500"}}),
-         ["fits on no node", "Insufficient cpu"]),
+        (
+            "1.0.3",
+            "a pod that does not fit",
+            deployment(resources={"requests": {"cpu": "500"}}),
+            ["fits on no node", "Insufficient cpu"],
+        ),
     ]:
         test.say(title)
         update = propose(test, version, manifest)
@@ -75,8 +79,11 @@ def expect_halt(test: Scenario, update: dict, *causes: str):
     test.expect_phase(update, "Halted", ROLLOUT)
     status = test.lab.hub.attempt("rollout", "status", name(update))
     text = " ".join((status.stdout + status.stderr).split())
-    test.check("`corbel rollout status` fails, and names the cause",
-               status.returncode == 1 and all(cause in text for cause in causes), status.stdout + status.stderr)
+    test.check(
+        "`corbel rollout status` fails, and names the cause",
+        status.returncode == 1 and all(cause in text for cause in causes),
+        status.stdout + status.stderr,
+    )
 
 
 def pod(script: str, **container) -> dict:
@@ -85,13 +92,21 @@ def pod(script: str, **container) -> dict:
 
 
 def deployment(script: str = "sleep 86400", **container) -> dict:
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "till", "namespace": "default"},
-            "spec": {"selector": {"matchLabels": {"app": "till"}}, "template": pod(script, **container)}}
+    return {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {"name": "till", "namespace": "default"},
+        "spec": {"selector": {"matchLabels": {"app": "till"}}, "template": pod(script, **container)},
+    }
 
 
 def hook() -> dict:
     template = pod("echo waiting for the database; sleep 86400")
     template["spec"]["restartPolicy"] = "Never"
     annotations = {"helm.sh/hook": "pre-install,pre-upgrade"}
-    return {"apiVersion": "batch/v1", "kind": "Job", "spec": {"template": template},
-            "metadata": {"name": "migrate", "namespace": "default", "annotations": annotations}}
+    return {
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "spec": {"template": template},
+        "metadata": {"name": "migrate", "namespace": "default", "annotations": annotations},
+    }

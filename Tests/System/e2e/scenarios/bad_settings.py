@@ -51,6 +51,7 @@ def run(test: Scenario):
 
 def expect_update_of_all(test: Scenario) -> dict:
     """Returns the update that changes all hosts. Each edit of an EdgeHost supersedes the update before it."""
+
     def changed() -> set[str]:
         changes = field(test.lab.updates()[-1], "spec", "plan", "settings", default=[])
         return {host for change in changes for host in change.get("hosts", [])}

@@ -33,8 +33,10 @@ mv /run/kubelet.conf kubelet.conf
 sync
 """
 CERTIFICATES = [
-    "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/apiserver-etcd-client.crt",
-    "/etc/kubernetes/pki/etcd/server.crt", "/etc/kubernetes/pki/etcd/peer.crt",
+    "/etc/kubernetes/pki/apiserver.crt",
+    "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+    "/etc/kubernetes/pki/etcd/server.crt",
+    "/etc/kubernetes/pki/etcd/peer.crt",
     "/var/lib/kubelet/pki/kubelet-client-current.pem",
 ]
 DAY = 86400
@@ -60,9 +62,12 @@ def run(test: Scenario):
     test.expect(f"{host.name} renews its certificates", renewed)
     test.check(
         "the API server presents a new certificate",
-        ssl.get_server_certificate((host.address, API_PORT), timeout=10) != served)
+        ssl.get_server_certificate((host.address, API_PORT), timeout=10) != served,
+    )
     restarted = before.restarted()
-    test.check("only API server, controller manager, scheduler and kubelet have restarted", restarted == RESTARTED, restarted)
+    test.check(
+        "only API server, controller manager, scheduler and kubelet have restarted", restarted == RESTARTED, restarted
+    )
     # kubeadm backdates kubelet's certificate by five minutes, so in a cluster this young it is not yet a later one.
     test.expect("the hub reports a new expiry", lambda: (expiry() != expired, expiry()))
     failures = checks.waits(test.lab.cluster(), "CertificateRenewalFailed")

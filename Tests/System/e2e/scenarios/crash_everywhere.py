@@ -88,5 +88,8 @@ def cut_power(test: Scenario, host: Host, seconds: float):
     time.sleep(seconds)
     host.power_on()
     # Boots in which the agent never starts would rightly count against the system.
-    test.expect("its agent reports again", lambda: (
-        field(test.host_machines()[host.name], "status", "bootID") == checks.boot_id(host), ""), PROVISIONING)
+    test.expect(
+        "its agent reports again",
+        lambda: (field(test.host_machines()[host.name], "status", "bootID") == checks.boot_id(host), ""),
+        PROVISIONING,
+    )

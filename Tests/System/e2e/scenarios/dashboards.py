@@ -24,8 +24,12 @@ VARIABLES = {"project": "default", "cluster": CLUSTER, "job": "corbel", "__rate_
 def run(test: Scenario):
     lab = test.lab
     [host] = test.provision(1)
-    lint = subprocess.run([containers.debian_program("promtool"), "check", "metrics"], text=True, capture_output=True,
-                          input=fetch(host.address, AGENT_PORT, "/metrics"))
+    lint = subprocess.run(
+        [containers.debian_program("promtool"), "check", "metrics"],
+        text=True,
+        capture_output=True,
+        input=fetch(host.address, AGENT_PORT, "/metrics"),
+    )
     test.check("promtool accepts the agent's metrics", lint.returncode == 0, lint.stderr)
     lab.hub.corbel("backup", "create", "--data-dir", lab.hub.data, "--to", lab.directory / "backup")
     test.propose(lab.change("1.0.1", web={"values": "replicas: 2"}))
@@ -48,8 +52,11 @@ def queries() -> list[str]:
     for path in sorted((PROJECT / "packaging/dashboards").glob("*.json")):
         dashboard = json.loads(path.read_text())
         found += [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
-        found += [re.sub(r"label_values\((.*), (\w+)\)", r'count by (\2) (\1)', variable["query"])
-                  for variable in dashboard["templating"]["list"] if variable["type"] == "query"]
+        found += [
+            re.sub(r"label_values\((.*), (\w+)\)", r"count by (\2) (\1)", variable["query"])
+            for variable in dashboard["templating"]["list"]
+            if variable["type"] == "query"
+        ]
     return [Template(query).substitute(VARIABLES) for query in found]
 
 
@@ -64,19 +71,33 @@ def prometheus(lab: Lab, agent: str):
     directory = lab.directory / "prometheus"
     directory.mkdir()
     for part in ["certificate", "key"]:
-        encoded = lab.hub.api.kubectl("config", "view", "--raw", "-o", f"jsonpath={{.users[0].user.client-{part}-data}}")
+        encoded = lab.hub.api.kubectl(
+            "config", "view", "--raw", "-o", f"jsonpath={{.users[0].user.client-{part}-data}}"
+        )
         (directory / part).write_text(run_command("base64", "--decode", input=encoded))
     tls = {"ca_file": str(lab.hub.ca), "cert_file": "certificate", "key_file": "key"}
-    (directory / "prometheus.yml").write_text(json.dumps({
-        "global": {"scrape_interval": "5s"},
-        "scrape_configs": [
-            {"job_name": "corbel", "scheme": "https", "tls_config": tls,
-             "static_configs": [{"targets": [f"{HUB_ADDRESS}:{lab.hub.port}"]}]},
-            {"job_name": "corbel-agent", "static_configs": [{"targets": [f"{agent}:{AGENT_PORT}"]}]},
-        ],
-    }))
-    command = [containers.debian_program("prometheus"), "--config.file=prometheus.yml", "--storage.tsdb.path=data",
-               f"--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}"]
+    (directory / "prometheus.yml").write_text(
+        json.dumps(
+            {
+                "global": {"scrape_interval": "5s"},
+                "scrape_configs": [
+                    {
+                        "job_name": "corbel",
+                        "scheme": "https",
+                        "tls_config": tls,
+                        "static_configs": [{"targets": [f"{HUB_ADDRESS}:{lab.hub.port}"]}],
+                    },
+                    {"job_name": "corbel-agent", "static_configs": [{"targets": [f"{agent}:{AGENT_PORT}"]}]},
+                ],
+            }
+        )
+    )
+    command = [
+        containers.debian_program("prometheus"),
+        "--config.file=prometheus.yml",
+        "--storage.tsdb.path=data",
+        f"--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}",
+    ]
     with open(directory / "log", "w") as log, subprocess.Popen(command, cwd=directory, stderr=log) as process:
         try:
             yield

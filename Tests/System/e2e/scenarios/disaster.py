@@ -38,9 +38,23 @@ def run(test: Scenario):
         air_gap.push(hub, safe, FIRST_VERSION)
         [new] = test.start_hosts(1)
         with patch.dict(os.environ, snapshots.CREDENTIALS["stringData"]):
-            restore = json.loads(hub.corbel(
-                "cluster", "restore", CLUSTER, "--from", snapshots.S3["url"], "--key", key,
-                "--replace", f"{old.name}={new.name}", "--yes", "--no-wait", "-o", "json"))
+            restore = json.loads(
+                hub.corbel(
+                    "cluster",
+                    "restore",
+                    CLUSTER,
+                    "--from",
+                    snapshots.S3["url"],
+                    "--key",
+                    key,
+                    "--replace",
+                    f"{old.name}={new.name}",
+                    "--yes",
+                    "--no-wait",
+                    "-o",
+                    "json",
+                )
+            )
         recovery.expect_completed(test, restore, uid)
         test.expect_green([new.name])
         air_gap.expect_version(test, FIRST_VERSION, [new])
@@ -48,5 +62,8 @@ def run(test: Scenario):
         test.check("the new hub wants no update", not lab.updates())
         hub.corbel("snapshot", "create", CLUSTER, "--name", "later", "--timeout", "2m")
         later = hub.api.get(f"{snapshots.SNAPSHOTS}/{CLUSTER}.later")["status"]
-        test.check("the next snapshot goes to the same bucket, for the same key",
-                   all(later[each] == snapshot["status"][each] for each in ["s3", "recipient"]), later)
+        test.check(
+            "the next snapshot goes to the same bucket, for the same key",
+            all(later[each] == snapshot["status"][each] for each in ["s3", "recipient"]),
+            later,
+        )

@@ -10,8 +10,11 @@ from .. import checks
 from ..scenario import PROVISIONING, Scenario
 
 IS_SMALL = True
-NETWORK = {"podCIDR": "10.244.0.0/16,fd00:10::/56", "serviceCIDR": "10.96.0.0/16,fd00:20::/112",
-           "controlPlaneEndpoint": {"host": VIRTUAL_IP}}
+NETWORK = {
+    "podCIDR": "10.244.0.0/16,fd00:10::/56",
+    "serviceCIDR": "10.96.0.0/16,fd00:20::/112",
+    "controlPlaneEndpoint": {"host": VIRTUAL_IP},
+}
 
 
 def run(test: Scenario):
@@ -20,13 +23,17 @@ def run(test: Scenario):
     for number, host in enumerate(hosts, start=1):
         # The host moves to its second IPv4 address. The lower IPv6 address would be the default.
         wanted[host.name] = [f"192.0.2.{100 + number}", f"2001:db8:2::{number}"]
-        addresses = [f"{host.address}/24", f"{wanted[host.name][0]}/24", f"2001:db8:1::{number}/64",
-                     f"{wanted[host.name][1]}/64"]
-        network = {"ethernets": {"eth0": {}},
-                   "bridges": {"br0": {"interfaces": ["eth0"], "addresses": addresses}}}
+        addresses = [
+            f"{host.address}/24",
+            f"{wanted[host.name][0]}/24",
+            f"2001:db8:1::{number}/64",
+            f"{wanted[host.name][1]}/64",
+        ]
+        network = {"ethernets": {"eth0": {}}, "bridges": {"br0": {"interfaces": ["eth0"], "addresses": addresses}}}
         site = {"network": network, "nodeAddresses": [wanted[host.name][0], "2001:db8:2::/64"]}
         test.lab.hub.apply(resource("EdgeHost", host.name, {"approved": True, "site": site}))
     for host in hosts:
+
         def has_moved():
             address = field(checks.edge_host(test, host), "status", "address")
             return address == wanted[host.name][0], address
@@ -35,8 +42,10 @@ def run(test: Scenario):
 
     test.lab.hub.apply(edge_cluster(checks.pools(control, [worker]), network=NETWORK))
     test.expect_green(seconds=PROVISIONING)
-    found = {name(node): [entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP"]
-             for node in test.lab.nodes()}
+    found = {
+        name(node): [entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP"]
+        for node in test.lab.nodes()
+    }
     test.check("each node has both of its chosen addresses", found == wanted, found)
 
     site = test.lab.site

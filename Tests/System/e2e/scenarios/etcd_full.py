@@ -32,12 +32,23 @@ def run(test: Scenario):
 
 def values(quota: int) -> dict:
     arguments = [{"name": "quota-backend-bytes", "value": str(quota)}]
-    return {"values": json.dumps({"cluster": {"config": {
-        "clusterConfiguration": {"etcd": {"local": {"extraArgs": arguments}}},
-        # kubelet's defaults, in place of the lab's.
-        "kubeletConfiguration": {"imageGCHighThresholdPercent": 85,
-                                 "evictionHard": {"nodefs.available": "10%", "imagefs.available": "15%"}},
-    }}}, indent=2)}
+    return {
+        "values": json.dumps(
+            {
+                "cluster": {
+                    "config": {
+                        "clusterConfiguration": {"etcd": {"local": {"extraArgs": arguments}}},
+                        # kubelet's defaults, in place of the lab's.
+                        "kubeletConfiguration": {
+                            "imageGCHighThresholdPercent": 85,
+                            "evictionHard": {"nodefs.available": "10%", "imagefs.available": "15%"},
+                        },
+                    }
+                }
+            },
+            indent=2,
+        )
+    }
 
 
 def provision(test: Scenario) -> list[Host]:
@@ -91,8 +102,11 @@ def fragment(test: Scenario, hosts: list[Host]):
 
 
 def expect_writable(test: Scenario):
-    test.expect("the API accepts a write at its virtual IP", lambda: (
-        bool(test.lab.site.kubectl("create", "configmap", f"probe-{time.time_ns()}", timeout=10)), ""), OUTAGE)
+    test.expect(
+        "the API accepts a write at its virtual IP",
+        lambda: (bool(test.lab.site.kubectl("create", "configmap", f"probe-{time.time_ns()}", timeout=10)), ""),
+        OUTAGE,
+    )
 
 
 def fill_with_history(test: Scenario, hosts: list[Host]):
@@ -149,22 +163,53 @@ def fill_disk(test: Scenario, host: Host):
     processes, present = running(), images()
     # fallocate takes the space faster than kubelet can evict the pod.
     script = "for size in 1G 64M 1M 4K; do while fallocate -l $size /data/$((n += 1)); do :; done; done; sleep 3600"
-    test.lab.site.kubectl("create", "-f", "-", input=json.dumps({
-        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "filler"},
-        "spec": {"nodeName": host.name, "restartPolicy": "Never", "terminationGracePeriodSeconds": 0,
-                 "volumes": [{"name": "data", "hostPath": {"path": "/var/filler", "type": "DirectoryOrCreate"}}],
-                 "containers": [{"name": "filler", "image": NGINX_IMAGE, "command": ["sh", "-c", script],
-                                 "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}}))
-    test.expect("kubelet evicts the pod", lambda: (
-        field(test.lab.site.get("/api/v1/namespaces/default/pods/filler"), "status", "reason") == "Evicted", ""))
+    test.lab.site.kubectl(
+        "create",
+        "-f",
+        "-",
+        input=json.dumps(
+            {
+                "apiVersion": "v1",
+                "kind": "Pod",
+                "metadata": {"name": "filler"},
+                "spec": {
+                    "nodeName": host.name,
+                    "restartPolicy": "Never",
+                    "terminationGracePeriodSeconds": 0,
+                    "volumes": [{"name": "data", "hostPath": {"path": "/var/filler", "type": "DirectoryOrCreate"}}],
+                    "containers": [
+                        {
+                            "name": "filler",
+                            "image": NGINX_IMAGE,
+                            "command": ["sh", "-c", script],
+                            "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+                        }
+                    ],
+                },
+            }
+        ),
+    )
+    test.expect(
+        "kubelet evicts the pod",
+        lambda: (
+            field(test.lab.site.get("/api/v1/namespaces/default/pods/filler"), "status", "reason") == "Evicted",
+            "",
+        ),
+    )
     # More than the room in etcd's preallocated logs.
     for _ in range(140 * MIB // len(VALUE)):
         put(host, "/history")
     disk = os.statvfs(host.path("/var/lib/etcd"))
-    test.check("etcd has written 140 MiB to a disk that is full for workloads", disk.f_bavail == 0,
-               f"{disk.f_bfree * disk.f_frsize // MIB} MiB of the reserve are left")
-    test.expect("the agent reports the disk", lambda: (
-        "of its disk" in str(test.lab.cluster()["status"]["health"]), health(test.lab.cluster())), OUTAGE)
+    test.check(
+        "etcd has written 140 MiB to a disk that is full for workloads",
+        disk.f_bavail == 0,
+        f"{disk.f_bfree * disk.f_frsize // MIB} MiB of the reserve are left",
+    )
+    test.expect(
+        "the agent reports the disk",
+        lambda: ("of its disk" in str(test.lab.cluster()["status"]["health"]), health(test.lab.cluster())),
+        OUTAGE,
+    )
     test.check("neither etcd nor the agent has restarted", running() == processes, processes)
     test.check("the node is Ready", is_ready(node()))
     test.check("kubelet has removed no image that came with Kubernetes", images() >= present, present - images() or "")

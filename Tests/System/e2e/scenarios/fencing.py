@@ -30,10 +30,19 @@ def run(test: Scenario):
     with Controllers(lab.directory / "bmc", [first.name, spare.name], switch, address=network.HUB_ADDRESS) as bmcs:
         hub.apply(bmcs.secret())
         for host in [first, spare]:
-            hub.api.kubectl("patch", "edgehost", host.name, "--type=merge", "--patch",
-                            json.dumps({"spec": {"bmc": bmcs.spec(host.name)}}))
-        pools = [control_plane([control]), pool("workers", "worker", [first, second], labels={"pool": "workers"}),
-                 autoscaled("metal", [spare], minReplicas=0, maxReplicas=1)]
+            hub.api.kubectl(
+                "patch",
+                "edgehost",
+                host.name,
+                "--type=merge",
+                "--patch",
+                json.dumps({"spec": {"bmc": bmcs.spec(host.name)}}),
+            )
+        pools = [
+            control_plane([control]),
+            pool("workers", "worker", [first, second], labels={"pool": "workers"}),
+            autoscaled("metal", [spare], minReplicas=0, maxReplicas=1),
+        ]
         hub.apply(edge_cluster(pools, fencing={"enabled": True, "afterSeconds": 10}))
         test.expect_green(checks.names([control, first, second]), PROVISIONING)
         use_commands(test, bmcs, first, spare)
@@ -44,9 +53,12 @@ def run(test: Scenario):
         network.pull_cable(first.name)
         test.expect(f"the database moves to {second.name}", lambda: (placement(test) == second.name, waits(test)))
         test.expect(f"{first.name} returns, and loses the taint", lambda: is_back(test, first))
-        test.check("it was off before it got the taint, and on again only after its pod had left",
-                   [entry[:3] for entry in switched] == [(first.name, False, False), (first.name, True, True)]
-                   and switched[0][3] == first.name != switched[1][3], switched)
+        test.check(
+            "it was off before it got the taint, and on again only after its pod had left",
+            [entry[:3] for entry in switched] == [(first.name, False, False), (first.name, True, True)]
+            and switched[0][3] == first.name != switched[1][3],
+            switched,
+        )
 
         test.say(f"{second.name}, which has no management controller, loses its power")
         second.cut_power()
@@ -58,21 +70,31 @@ def run(test: Scenario):
         test.expect(f"{second.name} returns, and loses the taint", lambda: is_back(test, second))
 
         fill(test, "metal", 1)
-        test.expect(f"the site switches {spare.name} on for a waiting pod",
-                    lambda: (nodes_of(test, "metal") == [spare.name], waits(test)), PROVISIONING)
+        test.expect(
+            f"the site switches {spare.name} on for a waiting pod",
+            lambda: (nodes_of(test, "metal") == [spare.name], waits(test)),
+            PROVISIONING,
+        )
         hub.start()
         test.expect_green()
 
 
 def use_commands(test: Scenario, bmcs: Controllers, member, spare):
     hub = test.lab.hub
-    test.check("`corbel host power` reads the state",
-               hub.corbel("host", "power", member.name, "status") == f"{member.name} is On\n")
-    checks.check_refused(test, "it keeps a running member on", hub.attempt("host", "power", member.name, "off"),
-                         "corbel host maintain")
+    test.check(
+        "`corbel host power` reads the state",
+        hub.corbel("host", "power", member.name, "status") == f"{member.name} is On\n",
+    )
+    checks.check_refused(
+        test, "it keeps a running member on", hub.attempt("host", "power", member.name, "off"), "corbel host maintain"
+    )
     hub.apply(bmcs.secret("wrong"))
-    checks.check_refused(test, "it names a wrong password", hub.attempt("host", "power", spare.name, "off"),
-                         "refuses the user or password")
+    checks.check_refused(
+        test,
+        "it names a wrong password",
+        hub.attempt("host", "power", spare.name, "off"),
+        "refuses the user or password",
+    )
     hub.apply(bmcs.secret())
     hub.corbel("host", "power", spare.name, "off")
     test.require("it switches the spare off", not spare.has_power)
@@ -81,13 +103,29 @@ def use_commands(test: Scenario, bmcs: Controllers, member, spare):
 def start_database(test: Scenario, host, besides):
     """Kubernetes never replaces the pod of a StatefulSet on an unreachable node by itself."""
     kubectl, labels = test.lab.site.kubectl, {"app": "database"}
-    pod = {"nodeSelector": {"pool": "workers"}, "terminationGracePeriodSeconds": 1,
-           "containers": [{"name": "database", "image": NGINX_IMAGE, "command": ["sleep", "86400"]}]}
+    pod = {
+        "nodeSelector": {"pool": "workers"},
+        "terminationGracePeriodSeconds": 1,
+        "containers": [{"name": "database", "image": NGINX_IMAGE, "command": ["sleep", "86400"]}],
+    }
     kubectl("cordon", besides.name)
-    kubectl("create", "-f", "-", input=json.dumps({
-        "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "database"},
-        "spec": {"serviceName": "database", "selector": {"matchLabels": labels},
-                 "template": {"metadata": {"labels": labels}, "spec": pod}}}))
+    kubectl(
+        "create",
+        "-f",
+        "-",
+        input=json.dumps(
+            {
+                "apiVersion": "apps/v1",
+                "kind": "StatefulSet",
+                "metadata": {"name": "database"},
+                "spec": {
+                    "serviceName": "database",
+                    "selector": {"matchLabels": labels},
+                    "template": {"metadata": {"labels": labels}, "spec": pod},
+                },
+            }
+        ),
+    )
     test.expect(f"a StatefulSet runs on {host.name}", lambda: (placement(test) == host.name, ""))
     kubectl("uncordon", besides.name)
 

@@ -52,8 +52,10 @@ def quarantine_bad_image(test: Scenario, hosts: list[Host]):
     updates = propose(test, systems.system(**BROKEN_SYSTEM))
     start(test, "bad", updates, waves="2,100%", maxFailures=1)
     expect_rollout(test, "bad", "Halted")
-    test.expect("the hub quarantines the image",
-                lambda: (len(test.lab.hub.api.items(f"{CORBEL_API}/imagequarantines")) == 1, ""))
+    test.expect(
+        "the hub quarantines the image",
+        lambda: (len(test.lab.hub.api.items(f"{CORBEL_API}/imagequarantines")) == 1, ""),
+    )
     boots = [checks.slots(host) for host in hosts]
     test.check("two sites have rolled back, and the third has not rebooted", boots == ["ABA", "ABA", "A"], boots)
     approval = test.lab.hub.attempt("approve", updates[2], "--downtime", "--no-wait", "--skip-rehearsal")

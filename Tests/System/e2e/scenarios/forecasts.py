@@ -41,8 +41,10 @@ class Result:
     def __str__(self) -> str:
         predicted, observed = (", ".join(sorted(outages)) or "none" for outages in self.outages)
         verdict = "within" if self.is_within() else "outside"
-        return (f"{self.what:24} {self.forecast:4} s | {self.actual:4} s  {verdict:7}"
-                f"  {' | '.join(self.endings)}  outages: {predicted} | {observed}")
+        return (
+            f"{self.what:24} {self.forecast:4} s | {self.actual:4} s  {verdict:7}"
+            f"  {' | '.join(self.endings)}  outages: {predicted} | {observed}"
+        )
 
 
 def run(test: Scenario):
@@ -66,18 +68,25 @@ def run(test: Scenario):
         test.expect_green()
 
     # The last five are of kinds that the history does not have.
-    results = [measure(test, what, change()) for what, change in [
-        ("three pods", lambda: values("web", {"greeting": "Open all night"})),
-        ("a single pod", lambda: values("monitoring", {"scrapeInterval": "20s"})),
-        ("a configuration reload", lambda: values("os", stages(reconcile="aisle 2"))),
-        ("a restart of kubelet", lambda: values("k8s", max_pods(150))),
-        ("a system", lambda: lab.system_change(systems.system(**LATER_SYSTEM))),
-        ("an unused value", lambda: values("k8s", max_pods(150) | {"clientConfig": {"oidc-client-id": "shop"}})),
-        ("two layers", lambda: lab.change(
-            next(versions), web={"values": "greeting: Closed"}, monitoring={"values": "scrapeInterval: 15s"})),
-        ("a reboot", lambda: values("os", stages(reconcile="aisle 2", boot="till 1"))),
-        ("Kubernetes", lambda: lab.kubernetes_change(systems.kubernetes(NEW_KUBERNETES))),
-    ]]
+    results = [
+        measure(test, what, change())
+        for what, change in [
+            ("three pods", lambda: values("web", {"greeting": "Open all night"})),
+            ("a single pod", lambda: values("monitoring", {"scrapeInterval": "20s"})),
+            ("a configuration reload", lambda: values("os", stages(reconcile="aisle 2"))),
+            ("a restart of kubelet", lambda: values("k8s", max_pods(150))),
+            ("a system", lambda: lab.system_change(systems.system(**LATER_SYSTEM))),
+            ("an unused value", lambda: values("k8s", max_pods(150) | {"clientConfig": {"oidc-client-id": "shop"}})),
+            (
+                "two layers",
+                lambda: lab.change(
+                    next(versions), web={"values": "greeting: Closed"}, monitoring={"values": "scrapeInterval: 15s"}
+                ),
+            ),
+            ("a reboot", lambda: values("os", stages(reconcile="aisle 2", boot="till 1"))),
+            ("Kubernetes", lambda: lab.kubernetes_change(systems.kubernetes(NEW_KUBERNETES))),
+        ]
+    ]
     workload.start(test, control, [worker])
     blocked = values("os", stages(reconcile="aisle 2", boot="till 2"))
     blocked[-1]["spec"]["update"] = {"drainTimeout": "60s"}
@@ -86,10 +95,12 @@ def run(test: Scenario):
 
 
 def stages(**contents: str) -> dict:
-    return {"stages": {
-        stage: [{"name": "note", "files": [{"path": f"/etc/note-{stage}", "content": content}]}]
-        for stage, content in contents.items()
-    }}
+    return {
+        "stages": {
+            stage: [{"name": "note", "files": [{"path": f"/etc/note-{stage}", "content": content}]}]
+            for stage, content in contents.items()
+        }
+    }
 
 
 def max_pods(count: int) -> dict:
@@ -134,7 +145,8 @@ def measure(test: Scenario, what: str, change: list[dict]) -> Result:
 def predicted_outages(forecast: dict) -> set[str]:
     outages = {
         f"{item['namespace']}/{item['name']}"
-        for item in forecast.get("workloads", []) if item["kind"] == "Deployment" and item["stayReady"] == 0
+        for item in forecast.get("workloads", [])
+        if item["kind"] == "Deployment" and item["stayReady"] == 0
     }
     return outages | ({"API"} if field(forecast, "apiDowntimeSeconds", "typical", default=0) >= API_OUTAGE else set())
 

@@ -35,7 +35,9 @@ def run(test: Scenario):
     attack_local_ui(test, host, random)
     for port in random.choices([LOCAL_UI, CONTENT, METRICS, RELAY], k=REQUESTS):
         with socket.create_connection((host.address, port), timeout=30) as connection, suppress(ConnectionError):
-            connection.sendall(random.choice([b"", b"\x16\x03\x01", b"GET /"]) + random.randbytes(random.randrange(9000)))
+            connection.sendall(
+                random.choice([b"", b"\x16\x03\x01", b"GET /"]) + random.randbytes(random.randrange(9000))
+            )
     test.check("the agent has not restarted", agent(host) == before)
     peak = int(host.run("awk", "/VmHWM/ {print $2}", f"/proc/{before}/status")) // 1000
     test.check("it has stayed below 500 MB", peak < 500, f"{peak} MB")
@@ -63,8 +65,13 @@ def attack_local_ui(test: Scenario, host: Host, random: Random):
 
 
 def expect_watchdog(test: Scenario, host: Host):
-    host.run("install", "-D", "/dev/stdin", "/run/systemd/system/corbel-agent.service.d/watchdog.conf",
-             input="[Service]\nWatchdogSec=20\n")
+    host.run(
+        "install",
+        "-D",
+        "/dev/stdin",
+        "/run/systemd/system/corbel-agent.service.d/watchdog.conf",
+        input="[Service]\nWatchdogSec=20\n",
+    )
     host.run("sh", "-c", "systemctl daemon-reload && systemctl restart corbel-agent")
     before, messages = agent(host), set()
 

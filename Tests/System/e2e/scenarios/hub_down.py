@@ -37,15 +37,22 @@ def run(test: Scenario):
     test.expect_system(hosts, system, "B")
     expect_pods(test, f"{workload.NAME} is scaled to 4 pods", 4)
     lab.site.kubectl("delete", "service", "web", "-n", "web")
-    test.expect("the site restores a deleted Service of a layer", lambda: (
-        bool(lab.site.get("/api/v1/namespaces/web/services/web")), ""))
+    test.expect(
+        "the site restores a deleted Service of a layer",
+        lambda: (bool(lab.site.get("/api/v1/namespaces/web/services/web")), ""),
+    )
     checks.expect_web(test, hosts)
 
     test.say("the hub is back")
     lab.hub.start()
     test.expect_phase(update)
-    test.expect("the hub knows the new OS image of every host", lambda: (
-        all(field(checks.edge_host(test, host), "status", "os", "version") == system.version for host in hosts), ""))
+    test.expect(
+        "the hub knows the new OS image of every host",
+        lambda: (
+            all(field(checks.edge_host(test, host), "status", "os", "version") == system.version for host in hosts),
+            "",
+        ),
+    )
     test.expect_green()
 
 

@@ -24,5 +24,8 @@ def run(test: Scenario):
     time.sleep(SETTLING_SECONDS)
     status = host.run("cat", f"/proc/{agent(host)}/status")
     resident, anonymous = (int(re.search(rf"{key}:\s+(\d+)", status)[1]) / 1024 for key in ["VmRSS", "RssAnon"])
-    test.check(f"the idle agent uses at most {LIMIT_MB} MB", resident <= LIMIT_MB,
-               f"{resident:.1f} MB, of which {anonymous:.1f} MB are anonymous")
+    test.check(
+        f"the idle agent uses at most {LIMIT_MB} MB",
+        resident <= LIMIT_MB,
+        f"{resident:.1f} MB, of which {anonymous:.1f} MB are anonymous",
+    )

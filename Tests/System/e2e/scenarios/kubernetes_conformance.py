@@ -20,6 +20,7 @@ def blocker() -> str:
 
 def suite() -> Path:
     """Returns a directory with `e2e.test`, and with the images of its conformance tests as archives."""
+
     def build(directory: Path):
         archive = directory / "kubernetes-test-linux-amd64.tar.gz"
         programs.download_verified(f"{programs.KUBERNETES_RELEASES}/v{distribution.version()}/{archive.name}", archive)
@@ -51,7 +52,15 @@ def run(test: Scenario):
     test.say(f"the suite takes about two hours, and writes to {log}")
     with open(log, "w") as output:
         result = subprocess.run(
-            [suite() / "e2e.test", f"--kubeconfig={test.lab.site.kubeconfig}", r"--ginkgo.focus=\[Conformance\]",
-             "--ginkgo.no-color", "--ginkgo.timeout=5h", f"--kubectl-path={programs.kubernetes()}/kubectl"],
-            stdout=output, stderr=subprocess.STDOUT)
+            [
+                suite() / "e2e.test",
+                f"--kubeconfig={test.lab.site.kubeconfig}",
+                r"--ginkgo.focus=\[Conformance\]",
+                "--ginkgo.no-color",
+                "--ginkgo.timeout=5h",
+                f"--kubectl-path={programs.kubernetes()}/kubectl",
+            ],
+            stdout=output,
+            stderr=subprocess.STDOUT,
+        )
     test.check("all conformance tests pass", result.returncode == 0, "\n".join(log.read_text().splitlines()[-40:]))

@@ -20,7 +20,9 @@ KUBERNETES_IMAGES = [NEW]
 STARTS_WITH_OS_RUNTIME = True
 # The components of a control-plane host that may use its own API server, with their kubeconfigs.
 KUBECONFIGS = {
-    "kubelet": "kubelet.conf", "kube-controller-manager": "controller-manager.conf", "kube-scheduler": "scheduler.conf",
+    "kubelet": "kubelet.conf",
+    "kube-controller-manager": "controller-manager.conf",
+    "kube-scheduler": "scheduler.conf",
 }
 
 
@@ -53,6 +55,7 @@ def run(test: Scenario):
 
 def expect_containerd(test: Scenario, majors: dict[str, int]):
     """The OS image has containerd 1, and the new Kubernetes image has containerd 2."""
+
     def runs():
         found = {name(node): field(node, "status", "nodeInfo", "containerRuntimeVersion") for node in test.lab.nodes()}
         return all(found[host].startswith(f"containerd://{major}.") for host, major in majors.items()), found
@@ -62,8 +65,11 @@ def expect_containerd(test: Scenario, majors: dict[str, int]):
 
 def check_plan(test: Scenario, update: dict):
     messages = [finding["message"] for finding in test.expect_forecast(update).get("findings", [])]
-    test.check("the hub has read the versions of containerd from the images",
-               any(re.match(r"containerd 1\.\S+ to 2\.", message) for message in messages), messages)
+    test.check(
+        "the hub has read the versions of containerd from the images",
+        any(re.match(r"containerd 1\.\S+ to 2\.", message) for message in messages),
+        messages,
+    )
 
 
 def check_no_pulls(test: Scenario):
@@ -72,19 +78,22 @@ def check_no_pulls(test: Scenario):
     present = sum(event.get("reason") == "Pulled" for event in events)
     pulls = {
         f"{event['involvedObject']['name']}: {event['message']}"
-        for event in events if re.search("(?i)ErrImage|ImagePullBackOff|pull(ing)? image", event.get("message", ""))
+        for event in events
+        if re.search("(?i)ErrImage|ImagePullBackOff|pull(ing)? image", event.get("message", ""))
     }
     test.check(
-        "no pod has ever waited for an image", present > 0 and not pulls,
-        "\n".join(sorted(pulls)) or f"{present} containers found theirs on the host")
+        "no pod has ever waited for an image",
+        present > 0 and not pulls,
+        "\n".join(sorted(pulls)) or f"{present} containers found theirs on the host",
+    )
 
 
 def check_snapshot(test: Scenario):
     found = snapshots.states(test.lab.hub.api)
     saved = [name for name, state in found.items() if ".before-" in name and state == "Stored"]
     test.check("etcd was saved before the upgrade", len(saved) == 1, found)
-    for name in saved:
-        snapshots.check_archive(test, name, snapshots.hub_key(test))
+    for snapshot in saved:
+        snapshots.check_archive(test, snapshot, snapshots.hub_key(test))
 
 
 @dataclass(frozen=True)
@@ -119,7 +128,8 @@ class SkewMonitor:
         self._test, self._hosts, self._control = test, hosts, control
         self._versions = {
             (program, (programs.kubernetes(version) / program).stat().st_size): version
-            for program in processes.KUBERNETES for version in [OLD, NEW]
+            for program in processes.KUBERNETES
+            for version in [OLD, NEW]
         }
         self._seen: set[tuple[str, str, str]] = set()
         self._violations: set[str] = set()
@@ -144,21 +154,29 @@ class SkewMonitor:
         unseen = self._all(OLD) - self._seen
         self._test.check(f"the samples include every component at {OLD} too", not unseen, unseen or "")
         self._test.check(
-            "the versions were within the skew policy at every moment", not self._violations,
-            "\n".join(sorted(self._violations)) or f"{self._samples} samples")
+            "the versions were within the skew policy at every moment",
+            not self._violations,
+            "\n".join(sorted(self._violations)) or f"{self._samples} samples",
+        )
 
     def _all(self, version: str) -> set[tuple[str, str, str]]:
         return {
-            (host.name, program, version) for host in self._hosts
+            (host.name, program, version)
+            for host in self._hosts
             for program in (processes.KUBERNETES if host in self._control else ["kubelet", "kube-proxy"])
         }
 
     def _components(self, hosts: list[Host]) -> list[Component]:
         return [
             Component(
-                host.name, process.program, self._versions[process.program, process.size],
-                host in self._control and uses_own_server(host, process.program))
-            for host in hosts for process in processes.running(host) if process.program in processes.KUBERNETES
+                host.name,
+                process.program,
+                self._versions[process.program, process.size],
+                host in self._control and uses_own_server(host, process.program),
+            )
+            for host in hosts
+            for process in processes.running(host)
+            if process.program in processes.KUBERNETES
         ]
 
 

@@ -20,13 +20,32 @@ def run(test: Scenario):
     lab, system = test.lab, systems.system(**OLD)
     server = Libvirt(lab.directory / "libvirt", Certificates(lab.directory / "provider", HUB_ADDRESS))
     lab.hub.publish(system)
-    lab.hub.corbel("image", "disk", "--os-image", system.image, "--format", "qcow2", "--size", "10", "--user-data", "-",
-                   "--out", server.pool / "system", input=json.dumps({"install": {"system": {"size": 1024}}}))
+    lab.hub.corbel(
+        "image",
+        "disk",
+        "--os-image",
+        system.image,
+        "--format",
+        "qcow2",
+        "--size",
+        "10",
+        "--user-data",
+        "-",
+        "--out",
+        server.pool / "system",
+        input=json.dumps({"install": {"system": {"size": 1024}}}),
+    )
     server.virsh("pool-refresh", "machines")
     pools = [control_plane([], replicas=1, machineTemplate=TEMPLATE | {"cpus": 1, "memoryMiB": 2048, "diskGiB": 20})]
-    lab.hub.apply(profile(lab, system), edge_cluster(
-        pools, profiles=[{"name": PROFILE, "version": system.version}], infrastructure=connect(lab.hub, server),
-        network={"podCIDR": "10.244.0.0/16"}))
+    lab.hub.apply(
+        profile(lab, system),
+        edge_cluster(
+            pools,
+            profiles=[{"name": PROFILE, "version": system.version}],
+            infrastructure=connect(lab.hub, server),
+            network={"podCIDR": "10.244.0.0/16"},
+        ),
+    )
 
     def registered():
         consoles = [file.read_bytes() for file in lab.directory.glob("libvirt/log/libvirt/qemu/*-console.log")]

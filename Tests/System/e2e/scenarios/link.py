@@ -43,13 +43,17 @@ def through_workers(test: Scenario, leader: Host):
         return re.findall(r"(?:not )?connected to the hub.*", leader.run("journalctl", "-u", "corbel-agent"))[-1]
 
     network.set_uplink(leader.address, is_up=False)
-    test.expect("without its uplink, the leader connects through a worker", lambda: (
-        "through=" in last_session(), last_session()))
+    test.expect(
+        "without its uplink, the leader connects through a worker",
+        lambda: ("through=" in last_session(), last_session()),
+    )
     test.roll_out(test.propose(test.lab.change("1.0.1", web={"values": "replicas: 2"})))
     requests_arrive(test, leader)
     network.set_uplink(leader.address, is_up=True)
-    test.expect("with its uplink, it connects by itself again", lambda: (
-        last_session().startswith("connected") and "through=" not in last_session(), ""))
+    test.expect(
+        "with its uplink, it connects by itself again",
+        lambda: (last_session().startswith("connected") and "through=" not in last_session(), ""),
+    )
 
 
 def restart(test: Scenario, host: Host):

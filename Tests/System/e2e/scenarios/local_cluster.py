@@ -76,8 +76,10 @@ def refuse_files(user: Technician, host: Host, forged: Path):
 def upload_across_power_cut(user: Technician, host: Host, bundle: Path):
     page, boots = user.page, len(host.boots)
     user.start_upload("Upload a bundle", bundle)
-    page.wait("the page shows progress", lambda: page.script(
-        "return document.querySelector('progress').value") * bundle.stat().st_size > RECEIVED_BYTES)
+    page.wait(
+        "the page shows progress",
+        lambda: page.script("return document.querySelector('progress').value") * bundle.stat().st_size > RECEIVED_BYTES,
+    )
     host.cut_power()
     host.power_on()
     expect_start(user.test, host, boots)

@@ -74,6 +74,7 @@ def restore(user: Technician, hosts: list[Host]):
 
 
 def has_left(host: Host):
-    kept = [path for path in ["hub/pki", "hub/registry", "store"]
-            if host.path(f"/var/lib/corbel/local/{path}").exists()]
+    kept = [
+        path for path in ["hub/pki", "hub/registry", "store"] if host.path(f"/var/lib/corbel/local/{path}").exists()
+    ]
     return not kept, kept or ""

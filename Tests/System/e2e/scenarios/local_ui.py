@@ -30,8 +30,7 @@ def run(test: Scenario):
     host = test.lab.add_host(user_data={"corbel": {"name": "host-1"}, "users": users()})
     with browser(test) as page:
         page.url = f"https://{host.address}:{PORT}"
-        for step in [access, settings, pairing, diagnostics, hold, shells, reboot, *([] if QUICK else [update]),
-                     reset]:
+        for step in [access, settings, pairing, diagnostics, hold, shells, reboot, *([] if QUICK else [update]), reset]:
             step(test, page, host)
             test.check(step.__doc__, True)
 
@@ -71,8 +70,10 @@ def agent(host: Host) -> str:
 
 
 def expect_start(test: Scenario, host: Host, boots: int):
-    test.expect("the screen shows the fingerprint of the local UI",
-                lambda: (len(host.boots) > boots and fingerprint(host) in host.run("cat", "/run/corbel.issue"), ""))
+    test.expect(
+        "the screen shows the fingerprint of the local UI",
+        lambda: (len(host.boots) > boots and fingerprint(host) in host.run("cat", "/run/corbel.issue"), ""),
+    )
     test.expect("the host has its users", lambda: ("$6$" in host.run("getent", "shadow", "eve"), ""))
 
 
@@ -154,8 +155,11 @@ def pairing(test: Scenario, page, host: Host):
     """the host pairs only with the hub that has the fingerprint"""
     hub = test.lab.hub
     page.click("Hub", "Check the connection")
-    for url, result in [("https://hub.invalid", "DNS Failed"),
-                        (f"https://{network.HUB_ADDRESS}:9", "Connection Failed"), (hub.url, "TLS OK")]:
+    for url, result in [
+        ("https://hub.invalid", "DNS Failed"),
+        (f"https://{network.HUB_ADDRESS}:9", "Connection Failed"),
+        (hub.url, "TLS OK"),
+    ]:
         submit(page, {"URL of the hub": url}, "Check", result)
     created = hub.attempt("token", "create")
     token, ca = created.stdout.strip(), re.search("fingerprint is ([0-9a-f]{64})", created.stderr)[1]
@@ -221,8 +225,11 @@ def update(test: Scenario, page, host: Host):
     test.approve(change, "--downtime")
     test.expect("the update waits", lambda: ("Stocktaking" in (wait := first_wait(test.current(change))), wait))
     assert "Stocktaking" in test.lab.hub.corbel("explain", "clusterupdate", name(change))
-    test.expect("the host prepares",
-                lambda: (field(test.host_machines(), host.name, "status", "task", "phase") == "Prepared", ""), 600)
+    test.expect(
+        "the host prepares",
+        lambda: (field(test.host_machines(), host.name, "status", "task", "phase") == "Prepared", ""),
+        600,
+    )
     test.lab.hub.kill()
     time.sleep(45)
     sign_in(page)

@@ -18,12 +18,16 @@ def run(test: Scenario):
     missing.cut_power()
 
     refusal = lab.hub.attempt("cluster", "force-detach", CLUSTER, "--no-wait")
-    checks.check_refused(test, "`corbel cluster force-detach` refuses while a host is reachable", refusal, survivor.name)
+    checks.check_refused(
+        test, "`corbel cluster force-detach` refuses while a host is reachable", refusal, survivor.name
+    )
     lab.hub.corbel("cluster", "force-detach", CLUSTER, "--force", "--timeout", "1m")
     status = lab.cluster()["status"]
     test.check(
         "with --force, the hub owns the cluster again, at the next epoch",
-        status["owner"] != "Site" and status["epoch"] == epoch + 1, f"{status['owner']}, epoch {status['epoch']}")
+        status["owner"] != "Site" and status["epoch"] == epoch + 1,
+        f"{status['owner']}, epoch {status['epoch']}",
+    )
     # The new cluster has another CA.
     lab.site = None
     lab.hub.corbel("host", "revoke", stolen.name)

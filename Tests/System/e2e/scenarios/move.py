@@ -70,15 +70,23 @@ def move(test: Scenario, source: Hub, target: Hub, *options: str):
 
 def containers(test: Scenario) -> set[tuple[str, str]]:
     return {
-        (name(pod), status.get("containerID")) for pod in test.lab.site.items("/api/v1/pods")
+        (name(pod), status.get("containerID"))
+        for pod in test.lab.site.items("/api/v1/pods")
         for status in field(pod, "status", "containerStatuses", default=[])
     }
 
 
 def expect_followed(test: Scenario, host):
-    test.expect(f"{host.name} follows", lambda: (any(
-        (condition["type"], condition["status"]) == ("Reachable", "True")
-        for condition in field(checks.edge_host(test, host), "status", "conditions", default=[])), ""))
+    test.expect(
+        f"{host.name} follows",
+        lambda: (
+            any(
+                (condition["type"], condition["status"]) == ("Reachable", "True")
+                for condition in field(checks.edge_host(test, host), "status", "conditions", default=[])
+            ),
+            "",
+        ),
+    )
 
 
 def expect_revision(test: Scenario, revision: str):

@@ -32,7 +32,9 @@ def run(test: Scenario):
     local.api = API(local.kubeconfig)
     move_unnoticed(test, central, local)
     central.kill()
-    test.expect("the local hub runs over etcd", lambda: (is_running("corbel-hub-store") and is_running("corbel-hub"), ""))
+    test.expect(
+        "the local hub runs over etcd", lambda: (is_running("corbel-hub-store") and is_running("corbel-hub"), "")
+    )
     test.expect_green()
     test.roll_out(test.propose(lab.change("1.0.1", web={"values": "greeting: Managed locally"})))
 

@@ -46,8 +46,19 @@ def run(test: Scenario):
 
 
 def play(test: Scenario, page, worker: Host):
-    steps = [workloads, crashing_pod, missing_image, full_disk, stopped_kubelet, shells, web_service, inventory,
-             kubernetes_down, outage, other_users]
+    steps = [
+        workloads,
+        crashing_pod,
+        missing_image,
+        full_disk,
+        stopped_kubelet,
+        shells,
+        web_service,
+        inventory,
+        kubernetes_down,
+        outage,
+        other_users,
+    ]
     for step in steps:
         step(test, page, worker)
         test.check(step.__doc__, True)
@@ -133,12 +144,20 @@ def crashing_pod(test: Scenario, page, worker: Host):
 
 
 def deployment(name: str, image: str) -> dict:
-    container = {"name": name, "image": image, "command": ["sh", "-c", TILL],
-                 "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    container = {
+        "name": name,
+        "image": image,
+        "command": ["sh", "-c", TILL],
+        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+    }
     pod = {"containers": [container], "volumes": [{"name": "data", "emptyDir": {}}], "terminationGracePeriodSeconds": 1}
     labels = {"app": name}
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name, "namespace": "default"},
-            "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}
+    return {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {"name": name, "namespace": "default"},
+        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
+    }
 
 
 def missing_image(test: Scenario, page, worker: Host):
@@ -209,8 +228,12 @@ def shells(test: Scenario, page, worker: Host):
     assert f"on-{worker.name}" in hub.corbel("host", "shell", worker.name, input="echo on-$(cat /etc/hostname)")
     lines = hub.corbel("host", "journal", worker.name, "--unit", "corbel-agent", "--since", "30m", "--grep", "a shell")
     assert "a user has opened a shell" in lines, lines
-    checks.check_refused(test, "the journal of a boot that never was", hub.attempt(
-        "host", "journal", worker.name, "--boot", "-9"), "journalctl")
+    checks.check_refused(
+        test,
+        "the journal of a boot that never was",
+        hub.attempt("host", "journal", worker.name, "--boot", "-9"),
+        "journalctl",
+    )
     page.open(f"/hosts/default/{worker.name}/shell")
     open_shell(page)
     worker.run("touch", "/var/lib/corbel/shell-forbidden")
@@ -226,9 +249,11 @@ def shells(test: Scenario, page, worker: Host):
         start = time.monotonic()
         result = hub.attempt("connect", CLUSTER, "--", kubectl, "get", "--raw", "/version")
         is_new = "to issue a certificate" in result.stderr
-        test.check(f"`corbel connect` uses {certificate} certificate",
-                   "gitVersion" in result.stdout and is_new == (certificate == "a new"),
-                   f"{time.monotonic() - start:.1f} s")
+        test.check(
+            f"`corbel connect` uses {certificate} certificate",
+            "gitVersion" in result.stdout and is_new == (certificate == "a new"),
+            f"{time.monotonic() - start:.1f} s",
+        )
 
 
 def web_service(test: Scenario, page, worker: Host):
@@ -253,8 +278,11 @@ def inventory(test: Scenario, page, worker: Host):
     """the fleet can be searched for a package, a container image and hardware"""
     version = worker.run("dpkg-query", "--show", "--showformat=${Version}", "openssl")
     page.open("/inventory")
-    for text, source in [(f"openssl {version}", "OS image system:1.0.0"), ("nginx:1.22", "layer web"),
-                         ("coredns", "Kubernetes image")]:
+    for text, source in [
+        (f"openssl {version}", "OS image system:1.0.0"),
+        ("nginx:1.22", "layer web"),
+        ("coredns", "Kubernetes image"),
+    ]:
         page.fill({"Search software and hardware": text})
         page.see(f"{source} {CLUSTER}", within="Software")
     page.inspect("inventory")
@@ -293,18 +321,29 @@ def outage(test: Scenario, page, worker: Host):
     test.expect("the site records the crashing pod, and an outage of more than a minute", recorded, 2 * SOON)
     # A shutdown ends the pod for good, so it has to come after the crashes.
     worker.run("systemctl", "reboot")
-    test.expect("the worker records its reboot", lambda: (
-        len(worker.boots) > 1 and "Reboot" in worker.run("cat", "/var/lib/corbel/history.json"), ""))
+    test.expect(
+        "the worker records its reboot",
+        lambda: (len(worker.boots) > 1 and "Reboot" in worker.run("cat", "/var/lib/corbel/history.json"), ""),
+    )
     test.lab.site.kubectl("delete", "pod", "offline", "--wait=false")
     for host in test.lab.hosts.values():
         network.set_uplink(host.address, is_up=True)
     page.open(f"{BASE}/history")
     page.see("Seen at the site: the container offline", within="Timeline", seconds=SOON)
-    page.wait("the graphs are drawn", lambda: page.script("return Object.keys(window.Chart?.instances ?? {}).length") == 3)
+    page.wait(
+        "the graphs are drawn", lambda: page.script("return Object.keys(window.Chart?.instances ?? {}).length") == 3
+    )
     page.inspect("history")
     timeline = test.lab.hub.corbel("cluster", "history", CLUSTER)
-    for text in ["Lost its connection to the hub", "Booted the OS image", "PodStatus fired", "awaits approval",
-                 f"admin opened a shell on {worker.name}", "admin changed deployments/till", "admin approved the ClusterUpdate"]:
+    for text in [
+        "Lost its connection to the hub",
+        "Booted the OS image",
+        "PodStatus fired",
+        "awaits approval",
+        f"admin opened a shell on {worker.name}",
+        "admin changed deployments/till",
+        "admin approved the ClusterUpdate",
+    ]:
         assert text in timeline, f"{text} is not in\n{timeline}"
 
 
@@ -312,7 +351,10 @@ def other_users(test: Scenario, page, worker: Host):
     """a viewer gets no shell and no Secret, and another tenant gets nothing"""
     from ...browser.fleet import PASSWORD
 
-    hub, pod = test.lab.hub, test.lab.site.kubectl("get", "pods", "-n", "web", "-o", "jsonpath={.items[0].metadata.name}")
+    hub, pod = (
+        test.lab.hub,
+        test.lab.site.kubectl("get", "pods", "-n", "web", "-o", "jsonpath={.items[0].metadata.name}"),
+    )
     hub.corbel("user", "create", "vera", input=f"{PASSWORD}\n")
     hub.corbel("role", "grant", "view", "--user", "vera")
     hub.corbel("tenant", "create", "acme")

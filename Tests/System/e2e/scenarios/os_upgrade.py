@@ -24,8 +24,10 @@ def run(test: Scenario):
     check_cluster(test, hosts)
     system = systems.system(**NEXT_SYSTEM)
     change = test.lab.system_change(system)
-    test.expect("host-1 reports its changed files", lambda: (
-        bool(field(checks.edge_host(test, hosts[0]), "status", "inventory", "discardedFiles")), ""))
+    test.expect(
+        "host-1 reports its changed files",
+        lambda: (bool(field(checks.edge_host(test, hosts[0]), "status", "inventory", "discardedFiles")), ""),
+    )
     shown = test.lab.hub.attempt("plan", CLUSTER, "-f", "-", input=documents(change)).stdout
     discarded = [line.partition("changed on ")[2] for line in shown.splitlines() if "discards" in line]
     test.check("the plan lists the one file that is lost", discarded == ["host-1 in /etc/forgotten.conf"], discarded)
@@ -33,7 +35,8 @@ def run(test: Scenario):
     plan = update["spec"]["plan"]
     test.check(
         "the plan is a repave of every host, without downtime",
-        plan["impact"] == "Repave" and len(plan["hosts"]) == len(hosts) and "downtime" not in plan)
+        plan["impact"] == "Repave" and len(plan["hosts"]) == len(hosts) and "downtime" not in plan,
+    )
 
     start = time.monotonic()
     with test.under_traffic():

@@ -33,6 +33,8 @@ def run(test: Scenario):
     findings = "; ".join(explanation["findings"])
     test.check(
         "`corbel explain` names the host, and says that the cause lies with it",
-        f"{first.name} rolled back" in findings and "the cause lies with the host" in findings, findings)
+        f"{first.name} rolled back" in findings and "the cause lies with the host" in findings,
+        findings,
+    )
     remedies = "; ".join(wait["unblockedBy"] for wait in explanation["waits"])
     test.check("it says what to do next", "corbel rollout revert" in remedies, remedies)

@@ -32,8 +32,12 @@ def run(test: Scenario):
     worker.power_on()
     checks.expect_rejoined(test, hosts)
     test.expect_green()
-    found = sorted(entry["address"] for node in test.lab.nodes() for entry in node["status"]["addresses"]
-                   if entry["type"] == "InternalIP")
+    found = sorted(
+        entry["address"]
+        for node in test.lab.nodes()
+        for entry in node["status"]["addresses"]
+        if entry["type"] == "InternalIP"
+    )
     test.check("the nodes have kept their addresses", found == ADDRESSES, found)
     for address in ADDRESSES:
         test.expect(f"the web application responds through {address}", lambda: ("web-" in fetch(address), ""))
@@ -54,8 +58,23 @@ def expect_addresses(test: Scenario, what: str, hosts: list[Host], wanted: list[
 def enter_overlay(host: Host):
     """Lets the lab itself reach the API's virtual IP."""
     vxlan = json.loads(host.run("ip", "-json", "-details", "link", "show", "corbel0"))[0]["linkinfo"]["info_data"]
-    shell.run("ip", "link", "add", "overlay", "up", "type", "vxlan", "id", vxlan["id"], "group", vxlan["group"],
-              "dstport", vxlan["port"], "dev", network.BRIDGE)
+    shell.run(
+        "ip",
+        "link",
+        "add",
+        "overlay",
+        "up",
+        "type",
+        "vxlan",
+        "id",
+        vxlan["id"],
+        "group",
+        vxlan["group"],
+        "dstport",
+        vxlan["port"],
+        "dev",
+        network.BRIDGE,
+    )
     shell.run("ip", "address", "add", "100.64.192.254/24", "dev", "overlay")
 
 

@@ -73,7 +73,9 @@ def pivot_step(cluster: dict) -> str | None:
 def moved_objects(api: API) -> dict[str, dict]:
     return {
         f"{kind}/{name(item)}": item
-        for group, kinds in MOVED_KINDS.items() for kind in kinds for item in api.items(f"/apis/{group}/{kind}")
+        for group, kinds in MOVED_KINDS.items()
+        for kind in kinds
+        for item in api.items(f"/apis/{group}/{kind}")
     }
 
 

@@ -31,8 +31,10 @@ def check_cluster(test: Scenario, hosts, version: str | None = None):
 
     pod = name(site.items("/api/v1/namespaces/web/pods?fieldSelector=status.phase%3DRunning")[0])
     request = ["exec", "-n", "web", pod, "--", "wget", "-qO-", "web.web.svc.cluster.local"]
-    test.expect("in `kubectl exec`, a pod reaches the Service by its DNS name",
-                lambda: ("web-" in site.kubectl(*request, timeout=20), ""))
+    test.expect(
+        "in `kubectl exec`, a pod reaches the Service by its DNS name",
+        lambda: ("web-" in site.kubectl(*request, timeout=20), ""),
+    )
     logs = ["logs", "-n", "web", "--selector", "app.kubernetes.io/name=web", "--tail", "-1"]
     test.expect("`kubectl logs` shows the request", lambda: ("Wget" in site.kubectl(*logs), ""))
 

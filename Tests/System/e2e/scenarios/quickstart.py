@@ -1,7 +1,7 @@
 """The commands of the guide to a first site lead from an empty hub to three nodes, and the next guides work there.
 
-The downloads come from local mirrors, and the pod network is the lab's. The hosts are containers, so they start from the
-OS image and the settings in the ISO, without its boot loader and its installation."""
+The downloads come from local mirrors, and the pod network is the lab's. The hosts are containers, so they start from
+the OS image and the settings in the ISO, without its boot loader and its installation."""
 
 import json
 import os
@@ -46,7 +46,7 @@ def run(test: Scenario):
     bundle = build_bundle(test, user.home / "starter.tar")
     check_package(test, init, download, bundle)
     option = init.index("--hub-name")
-    init[option:option + 2] = ["--from", str(bundle)]
+    init[option : option + 2] = ["--from", str(bundle)]
     test.say(user.run(init))
     test.check("the same command changes nothing the second time", "is ready" in user.run(init))
     test.say(user.run(download))
@@ -64,10 +64,15 @@ def run(test: Scenario):
         test.say(guides.follow(guide, user.home, user.run))
         test.check(f"a reader can follow the guide {guide}", True)
     download[-1] = "north.iso"
-    test.expect("the other project gets the profile", lambda: (
-        "starter" in (seen := user.run(["corbel", "profile", "list", "-n", "north"])), seen), 600)
+    test.expect(
+        "the other project gets the profile",
+        lambda: ("starter" in (seen := user.run(["corbel", "profile", "list", "-n", "north"])), seen),
+        600,
+    )
     test.say(user.run([*download, "-n", "north"]))
-    test.say(user.run("corbel cluster create kiosk -n north --hosts a --air-gapped --allow-unregistered --dry-run".split()))
+    test.say(
+        user.run("corbel cluster create kiosk -n north --hosts a --air-gapped --allow-unregistered --dry-run".split())
+    )
     test.say(user.run("corbel cluster remove-profile shop-1 web --yes".split()))
 
 
@@ -78,8 +83,9 @@ def build_bundle(test: Scenario, bundle: Path) -> Path:
         key = Path(environment["HOME"], ".config/corbel/signing.key")
         execute("install", "-D", "--mode=600", systems.signing_key(), key)
         command = [release / "packaging/starter/bundle", release / "bin/corbel", bundle, *options]
-        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True) as build:
+        with subprocess.Popen(
+            command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        ) as build:
             for line in build.stdout:
                 test.say(line.rstrip(), "…")
     test.require("`corbel init` builds the starter content from the mirrors", build.returncode == 0)
@@ -89,8 +95,13 @@ def build_bundle(test: Scenario, bundle: Path) -> Path:
 def check_package(test: Scenario, init: list[str], download: list[str], bundle: Path):
     """Runs the first three commands on a Debian with systemd. The rest of the scenario uses the lab's own hub."""
     machine = test.lab.add_plain_machine()
-    test.expect("a machine runs Debian", lambda: (
-        "active" in machine.run("sh", "-c", "[ -x /root/corbel-agent ] && systemctl is-active multi-user.target"), ""))
+    test.expect(
+        "a machine runs Debian",
+        lambda: (
+            "active" in machine.run("sh", "-c", "[ -x /root/corbel-agent ] && systemctl is-active multi-user.target"),
+            "",
+        ),
+    )
     for file in [next(test.lab.directory.glob("corbel_*.deb")), bundle, bundle.with_suffix(".pub")]:
         shutil.copy(file, machine.path("/root"))
     script = f"""cd /root; export HOME=/root; echo 127.0.0.1 hub.example.com >> /etc/hosts
@@ -98,8 +109,12 @@ def check_package(test: Scenario, init: list[str], download: list[str], bundle: 
         {shlex.join(init)} --from {bundle.name}; {shlex.join(download)}; systemctl is-enabled corbel"""
     output = machine.run("sh", "-ec", "exec 2>&1; " + script)
     test.say(output)
-    test.check("the package's hub runs under systemd, and gives out an installer", machine.path("/root/corbel.iso").exists())
-    page = execute("curl", "--silent", "--insecure", "--noproxy", "*", f"https://{machine.address}:7443/docs/tutorial.html")
+    test.check(
+        "the package's hub runs under systemd, and gives out an installer", machine.path("/root/corbel.iso").exists()
+    )
+    page = execute(
+        "curl", "--silent", "--insecure", "--noproxy", "*", f"https://{machine.address}:7443/docs/tutorial.html"
+    )
     test.check("that hub serves the documentation", "make demo" in page, page[:200])
     machine.cut_power()
     del test.lab.hosts[machine.name]
@@ -111,7 +126,9 @@ def boot(test: Scenario, iso: Path, number: int):
     if not medium.exists():
         execute("xorriso", "-osirrox", "on", "-indev", iso, "-extract", "/corbel", medium)
     manifest, site = (json.loads((medium / name).read_text()) for name in ["manifest.json", "site.json"])
-    system = systems.System(manifest["version"], medium / "system.img", manifest["digest"].removeprefix("sha256:"), None)
+    system = systems.System(
+        manifest["version"], medium / "system.img", manifest["digest"].removeprefix("sha256:"), None
+    )
     # A container has no serial number to take its name from.
     site["userData"]["corbel"]["name"] = f"host-{number}"
     key = medium / "release.pem"
@@ -132,7 +149,17 @@ class User:
 
     def run(self, words: list[str], seconds: float = 600) -> str:
         """Returns the command and all that it prints."""
-        done = subprocess.run(words, env=self._environment, cwd=self.home, user=NOBODY, group=NOBODY, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds)
+        done = subprocess.run(
+            words,
+            env=self._environment,
+            cwd=self.home,
+            user=NOBODY,
+            group=NOBODY,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            timeout=seconds,
+        )
         assert done.returncode == 0, f"{shlex.join(words)} has failed:\n{done.stdout}"
         return f"$ {shlex.join(words)}\n{done.stdout}"

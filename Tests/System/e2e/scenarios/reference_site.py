@@ -66,8 +66,9 @@ def change_cilium(test: Scenario, site: Site):
     boots = [checks.slots(host) for host in site.hosts]
     site.update(cni={"charts": {"cilium": {"prometheus": {"enabled": True}}}})
     for host in site.hosts:
-        test.expect(f"Cilium serves them on {host.name}",
-                    lambda: ("cilium_" in fetch(host.address, 9962, "/metrics"), ""))
+        test.expect(
+            f"Cilium serves them on {host.name}", lambda: ("cilium_" in fetch(host.address, 9962, "/metrics"), "")
+        )
     test.check("no host has rebooted", boots == [checks.slots(host) for host in site.hosts])
 
 

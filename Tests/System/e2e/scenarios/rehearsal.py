@@ -49,7 +49,8 @@ def run(test: Scenario):
     test.check(
         "the forecast is a halt because of the budget",
         forecast["ending"] == "HaltsSafely" and "default/checkout" in forecast["message"] and not forecast["safe"],
-        [forecast["ending"], forecast.get("message")])
+        [forecast["ending"], forecast.get("message")],
+    )
 
     test.approve(update, "--downtime")
     test.expect("a large pod fits nowhere during the drain", lambda: lacks_memory(test))
@@ -71,7 +72,8 @@ def drain_findings(document: dict) -> dict[str, str]:
     reasons = ["DrainBlocked", "PodDoesNotFit", "PodNotReplaced", "WorkloadsUnknown"]
     return {
         f"{finding['severity']} {finding['reason']}": finding["message"]
-        for finding in document.get("findings", []) if finding["reason"] in reasons
+        for finding in document.get("findings", [])
+        if finding["reason"] in reasons
     }
 
 
@@ -90,10 +92,18 @@ def start_others(test: Scenario, node: str):
     labels = {"app": "cache"}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [large]}}
     objects = [
-        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "cache"},
-         "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}},
-        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "printer"},
-         "spec": {"nodeName": node, "containers": [container]}},
+        {
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": {"name": "cache"},
+            "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template},
+        },
+        {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {"name": "printer"},
+            "spec": {"nodeName": node, "containers": [container]},
+        },
     ]
     for item in objects:
         test.lab.site.kubectl("create", "-f", "-", input=json.dumps(item))

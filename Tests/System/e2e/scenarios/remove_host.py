@@ -54,8 +54,10 @@ def scale_without_hub(test: Scenario, control: Host, worker: Host):
     lab.site.kubectl("scale", f"machinedeployments/{CLUSTER}-workers", "--replicas", 0)
     test.expect(f"{worker.name} leaves", lambda: ([name(node) for node in lab.nodes()] == [control.name], ""))
     lab.hub.start()
-    test.expect("the hub is back, and learns the size of the pool", lambda: (
-        field(lab.cluster(), "status", "scaledPools") == {"workers": 0}, ""))
+    test.expect(
+        "the hub is back, and learns the size of the pool",
+        lambda: (field(lab.cluster(), "status", "scaledPools") == {"workers": 0}, ""),
+    )
     test.expect_green([control.name])
     claim = field(checks.edge_host(test, worker), "spec", "consumerRef", "name")
     test.check(f"the cluster still claims {worker.name}", claim == CLUSTER, claim)

@@ -11,11 +11,16 @@ from ..scenario import Scenario
 IS_SMALL = True
 # Someone copied the policy to the host by hand, into a directory that a reboot empties.
 POLICY = "/run/audit/policy.yaml"
-BAD = {"clusterConfiguration": {"apiServer": {
-    "extraArgs": [{"name": "audit-policy-file", "value": POLICY}, {"name": "audit-log-path", "value": "-"}],
-    "extraVolumes": [
-        {"name": "audit", "hostPath": "/run/audit", "mountPath": "/run/audit", "pathType": "DirectoryOrCreate"}],
-}}}
+BAD = {
+    "clusterConfiguration": {
+        "apiServer": {
+            "extraArgs": [{"name": "audit-policy-file", "value": POLICY}, {"name": "audit-log-path", "value": "-"}],
+            "extraVolumes": [
+                {"name": "audit", "hostPath": "/run/audit", "mountPath": "/run/audit", "pathType": "DirectoryOrCreate"}
+            ],
+        }
+    }
+}
 # Without the argument, and with a value that shows whether the worker follows.
 CORRECTED = {"kubeletConfiguration": {"maxPods": 150}}
 # Hosts report an outage after two minutes, and kubelet restarts a crashing container with a growing delay.
@@ -44,14 +49,18 @@ def run(test: Scenario):
     test.say("the correction")
     update = test.propose(change(test, "1.0.2", CORRECTED))
     test.approve(update, "--downtime")
-    test.expect("an ordinary approval only waits", lambda: (
-        bool(checks.waits(test.current(update), "KubernetesDown")), first_wait(test.current(update))))
+    test.expect(
+        "an ordinary approval only waits",
+        lambda: (bool(checks.waits(test.current(update), "KubernetesDown")), first_wait(test.current(update))),
+    )
     explanation = lab.hub.attempt("explain", CLUSTER).stdout
     test.check("`corbel explain` names the remedy", f"{name(update)} -n default --repair" in explanation, explanation)
 
     test.approve(update, "--repair")
-    test.expect(f"the hub repairs {control.name}", lambda: (
-        bool(checks.waits(test.current(update), "Repairing")), first_wait(test.current(update))))
+    test.expect(
+        f"the hub repairs {control.name}",
+        lambda: (bool(checks.waits(test.current(update), "Repairing")), first_wait(test.current(update))),
+    )
     test.check(f"the hub has no task for {worker.name}", not assigned_task(test, worker), assigned_task(test, worker))
 
     def repaired():
@@ -64,9 +73,13 @@ def run(test: Scenario):
     after_repair = processes.Snapshot([control])
 
     test.expect_phase(update, seconds=OUTAGE)
-    test.expect("the site has updated the worker too", lambda: (
-        all(node["status"]["capacity"]["pods"] == "150" for node in lab.nodes()),
-        {name(node): node["status"]["capacity"]["pods"] for node in lab.nodes()}))
+    test.expect(
+        "the site has updated the worker too",
+        lambda: (
+            all(node["status"]["capacity"]["pods"] == "150" for node in lab.nodes()),
+            {name(node): node["status"]["capacity"]["pods"] for node in lab.nodes()},
+        ),
+    )
     checks.check_untouched(test, f"{control.name} since its repair", after_repair)
     manifest = control.path("/etc/kubernetes/manifests/kube-apiserver.yaml").read_text()
     test.check("the site's earlier task has not brought the argument back", POLICY not in manifest)

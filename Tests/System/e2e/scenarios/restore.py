@@ -44,8 +44,11 @@ def run(test: Scenario):
     kill_at_each_step(test, restore, control)
     recovery.expect_completed(test, restore, uid)
     pending = lab.updates()[-1]
-    test.require("the update that followed the snapshot awaits approval again",
-                 not field(pending, "spec", "approval", "approved"), name(pending))
+    test.require(
+        "the update that followed the snapshot awaits approval again",
+        not field(pending, "spec", "approval", "approved"),
+        name(pending),
+    )
     test.roll_out(pending)
     test.expect_green()
 
@@ -62,8 +65,10 @@ def run(test: Scenario):
     kept = f"/var/lib/etcd-before-restore/{restore['metadata']['uid']}.db"
     test.expect("the former etcd database is kept", lambda: (True, control.run("etcdutl", "snapshot", "status", kept)))
     test.expect("the prepared keys and data are removed", lambda: is_clean(control))
-    test.expect("a snapshot of the restored cluster passes the drill",
-                lambda: (bool(drill(test).get("passedAt")) and "failure" not in drill(test), drill(test)))
+    test.expect(
+        "a snapshot of the restored cluster passes the drill",
+        lambda: (bool(drill(test).get("passedAt")) and "failure" not in drill(test), drill(test)),
+    )
     etcd.expect_members(test, [control])
     checks.expect_web(test, hosts)
 
@@ -87,6 +92,7 @@ def kill_at_each_step(test: Scenario, restore: dict, host: Host):
         "the worker's join": lambda _: pivot() in ["Released", "Deleted"],
     }
     for step, is_reached in steps.items():
+
         def observe():
             phase, waits = recovery.phase(test, restore)
             is_past = phase == "Completed" or step in ["the preparation", "the reset"] and has_data()
@@ -95,8 +101,12 @@ def kill_at_each_step(test: Scenario, restore: dict, host: Host):
         test.expect(f"the hub and the agent are killed in {step}", observe, PROVISIONING)
         test.lab.hub.kill()
         # `systemctl kill` fails while the agent is between two starts.
-        host.run("sh", "-c", "until systemctl kill --signal=KILL --kill-whom=main corbel-agent; do sleep 0.2; done",
-                 timeout=60)
+        host.run(
+            "sh",
+            "-c",
+            "until systemctl kill --signal=KILL --kill-whom=main corbel-agent; do sleep 0.2; done",
+            timeout=60,
+        )
         test.lab.hub.start()
 
 

@@ -28,13 +28,16 @@ def run(test: Scenario):
     test.expect_green(seconds=PROVISIONING)
     etcd.expect_members(test, hosts)
     for host in hosts:
-        test.expect(f"the API server of {host.name} serves the restored data", lambda: (
-            test.lab.site.get(recovery.PRICES, server=f"{host.address}:6443")["metadata"]["uid"] == uid, ""))
+        test.expect(
+            f"the API server of {host.name} serves the restored data",
+            lambda: (test.lab.site.get(recovery.PRICES, server=f"{host.address}:6443")["metadata"]["uid"] == uid, ""),
+        )
 
     cut_power(test, hosts)
     [new] = test.start_hosts(1)
     restore = recovery.start(
-        test, snapshot, "--replace", f"{survivor.name}={new.name}", "--lost", ",".join(checks.names(lost)))
+        test, snapshot, "--replace", f"{survivor.name}={new.name}", "--lost", ",".join(checks.names(lost))
+    )
     recovery.expect_completed(test, restore, uid)
     expect_alone(test, new)
 
@@ -47,6 +50,7 @@ def cut_power(test: Scenario, hosts: list[Host]):
 
 def expect_alone(test: Scenario, host: Host):
     """Expects that nothing of the lost hosts is left in the cluster, and that the host runs the workloads."""
+
     def is_alone():
         pods = test.lab.site.items("/api/v1/pods")
         found = {name(node) for node in test.lab.nodes()} | {pod["spec"].get("nodeName", host.name) for pod in pods}

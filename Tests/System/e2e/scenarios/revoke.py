@@ -29,8 +29,14 @@ class Thief:
         self._pem.write_text(pem)
         self._server = f"https://{control.address}:6443"
         self._options = [
-            "--server", self._server, "--client-certificate", self._pem, "--client-key", self._pem,
-            "--insecure-skip-tls-verify"]
+            "--server",
+            self._server,
+            "--client-certificate",
+            self._pem,
+            "--client-key",
+            self._pem,
+            "--insecure-skip-tls-verify",
+        ]
 
     def kubectl(self, *words, **options) -> str:
         return kubectl("/dev/null", *self._options, *words, **options)
@@ -40,19 +46,47 @@ class Thief:
 
     def patch(self, path: str, change: dict):
         """kubectl would first read the subresource, which a host may not."""
-        shell("curl", "--fail-with-body", "--silent", "--insecure", "--noproxy", "*", "--cert", self._pem, "--request", "PATCH",
-              "--header", "content-type: application/merge-patch+json", "--data", json.dumps(change), self._server + path)
+        shell(
+            "curl",
+            "--fail-with-body",
+            "--silent",
+            "--insecure",
+            "--noproxy",
+            "*",
+            "--cert",
+            self._pem,
+            "--request",
+            "PATCH",
+            "--header",
+            "content-type: application/merge-patch+json",
+            "--data",
+            json.dumps(change),
+            self._server + path,
+        )
 
     def request_certificate(self, node: Host) -> str:
         """Requests a kubelet's certificate, and returns the path of the request."""
         subject = f"/O=system:nodes/CN=system:node:{node.name}"
         request = shell("openssl", "req", "-new", "-key", self._pem, "-subj", subject)
-        created = self.kubectl("create", "--raw", REQUESTS, "-f", "-", input=json.dumps({
-            "apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest",
-            "metadata": {"generateName": "thief-"},
-            "spec": {"signerName": "kubernetes.io/kube-apiserver-client-kubelet",
-                     "usages": ["client auth", "digital signature"],
-                     "request": base64.b64encode(request.encode()).decode()}}))
+        created = self.kubectl(
+            "create",
+            "--raw",
+            REQUESTS,
+            "-f",
+            "-",
+            input=json.dumps(
+                {
+                    "apiVersion": "certificates.k8s.io/v1",
+                    "kind": "CertificateSigningRequest",
+                    "metadata": {"generateName": "thief-"},
+                    "spec": {
+                        "signerName": "kubernetes.io/kube-apiserver-client-kubelet",
+                        "usages": ["client auth", "digital signature"],
+                        "request": base64.b64encode(request.encode()).decode(),
+                    },
+                }
+            ),
+        )
         return f"{REQUESTS}/{name(json.loads(created))}"
 
 
@@ -67,7 +101,8 @@ def run(test: Scenario):
     test.expect("kubelet's key reads the Secret of its pod", lambda: ("data" in kubelet.read(f"{SECRETS}/till"), ""))
     machine = f"{CLUSTER}-{worker.name}"
     bootstrap = f"{SECRETS}/" + lab.site.kubectl(
-        "get", "hostconfig", machine, "--output", "jsonpath={.status.dataSecretName}")
+        "get", "hostconfig", machine, "--output", "jsonpath={.status.dataSecretName}"
+    )
 
     worker.run("systemctl", "stop", "corbel-agent")
     joiner = Thief(test, control, "joiner", feign_expiry(test, agent, worker, machine, bootstrap))
@@ -122,12 +157,16 @@ def restore_after_revocation(test: Scenario, control: Host, worker: Host):
         return phase == "Completed", waits
 
     test.expect("the restore completes", completed, PROVISIONING)
-    test.check("the restored cluster has refused the key from its start", bool(refusals) and not successes,
-               f"{len(refusals)} refusals, {len(successes)} successes")
+    test.check(
+        "the restored cluster has refused the key from its start",
+        bool(refusals) and not successes,
+        f"{len(refusals)} refusals, {len(successes)} successes",
+    )
 
 
 def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str, bootstrap: str) -> str:
     """Reports that kubelet's certificate has ended, and returns the credential that this earns."""
+
     def credentials() -> dict:
         return json.loads(base64.b64decode(agent.read(bootstrap)["data"]["join"]))["tokens"]
 
@@ -147,7 +186,8 @@ def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str, boots
 def create_pod(test: Scenario, host: Host):
     spec = {"nodeName": host.name, "volumes": [{"name": "pin", "secret": {"secretName": "till"}}]}
     test.lab.site.kubectl(
-        "run", "till", "--image", NGINX_IMAGE, "--overrides", json.dumps({"spec": spec}), "--", "sleep", "86400")
+        "run", "till", "--image", NGINX_IMAGE, "--overrides", json.dumps({"spec": spec}), "--", "sleep", "86400"
+    )
 
 
 def expect_refused(test: Scenario, what: str, request, reason: str = "Forbidden"):

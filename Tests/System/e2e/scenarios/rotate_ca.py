@@ -47,7 +47,8 @@ def run(test: Scenario):
         url = f"--server=https://{server.address}:6443"
         test.check(
             f"{server.name} refuses the old certificate",
-            not is_accepted(old_kubeconfig, url, "--insecure-skip-tls-verify"))
+            not is_accepted(old_kubeconfig, url, "--insecure-skip-tls-verify"),
+        )
         kept = [name for name, content in keys(server).items() if content == old_keys[name]]
         test.check(f"{server.name} has none of the old keys", not kept, kept or "")
     test.check("the old token of a service account is refused", not is_authenticated(test, old_token))

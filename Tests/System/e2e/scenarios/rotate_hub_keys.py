@@ -39,10 +39,14 @@ def run(test: Scenario):
     test.roll_out(test.propose(test.lab.change("1.0.1", web={"values": "replicas: 2"})))
     absent.power_on()
     for host in [member, absent]:
+
         def has_followed():
             return host.run("cat", "/var/lib/corbel/hub-ca.pem") == hub.ca.read_text(), ""
 
         test.expect(f"{host.name} trusts only the new CA", has_followed)
-    reported = lambda host: field(checks.edge_host(test, host), "status", "inventory", "hubCAs")
+
+    def reported(host):
+        return field(checks.edge_host(test, host), "status", "inventory", "hubCAs")
+
     test.expect(f"{absent.name} reports to the hub again", lambda: (reported(absent) == reported(member), ""))
     test.expect_green([member.name])

@@ -41,8 +41,10 @@ def run(test: Scenario):
     with test.under_traffic():
         upgrade_hub(test, hosts)
         refuse_unsigned_agent(test, members)
-        for version, action, reason in [("1.0.2", "exit 1", "has ended 5 times"),
-                                        ("1.0.3", "exec sleep infinity", "has not reached its cluster")]:
+        for version, action, reason in [
+            ("1.0.2", "exit 1", "has ended 5 times"),
+            ("1.0.3", "exec sleep infinity", "has not reached its cluster"),
+        ]:
             program = lab.directory / "broken-agent"
             execute("install", "/dev/stdin", program, input=BROKEN_AGENT.format(action, release))
             roll_back(test, members, lab.agent_change(version, lab.publish_agent(program)), reason)
@@ -81,8 +83,9 @@ def upgrade_hub(test: Scenario, hosts: list[Host]):
     test.check("the hub states another version", before != after, f"{before}, then {after}")
     for host in hosts:
         test.expect(f"the new hub reaches {host.name}", lambda: (bool(hub.corbel("host", "logs", host.name)), ""))
-    test.expect("the cluster passes its check", lambda: (
-        "Result: passed" in hub.corbel("cluster", "check", CLUSTER), ""))
+    test.expect(
+        "the cluster passes its check", lambda: ("Result: passed" in hub.corbel("cluster", "check", CLUSTER), "")
+    )
     test.check("the new hub proposes no update by itself", not test.lab.updates())
 
 
@@ -94,8 +97,9 @@ def refuse_unsigned_agent(test: Scenario, hosts: list[Host]):
     test.approve(update)
     test.expect_phase(update, "Halted")
     messages = [host.get("message", "") for host in test.current(update)["status"]["hosts"]]
-    test.check("hosts refuse an agent that a stranger has signed",
-               any("may sign" in text for text in messages), messages)
+    test.check(
+        "hosts refuse an agent that a stranger has signed", any("may sign" in text for text in messages), messages
+    )
     test.check("nothing has restarted", not before.restarted(), before.restarted() or "")
     abort(test, update)
 
@@ -122,6 +126,7 @@ def expect_agent(test: Scenario, hosts: list[Host], image: str | None):
     digest = image and image.rpartition("@")[2]
     path = f"/var/lib/corbel/agents/{digest[7:]}/corbel-agent" if image else "/usr/bin/corbel-agent"
     for host in hosts:
+
         def runs():
             program = host.run("sh", "-c", "readlink /proc/$(systemctl show -P MainPID corbel-agent)/exe").strip()
             return (program, field(checks.edge_host(test, host), "status", "agentImage")) == (path, digest), program
@@ -134,8 +139,9 @@ def add_spare(test: Scenario, members: list[Host], spare: Host, image: str):
     test.lab.hub.apply(resource("EdgeCluster", CLUSTER, spec))
     test.expect_green(seconds=PROVISIONING)
     expect_agent(test, [spare], image)
-    first = spare.run("sh", "-c", "for unit in corbel-agent kubelet; do "
-                      "systemctl show -P ExecMainStartTimestampMonotonic $unit; done").split()
+    first = spare.run(
+        "sh", "-c", "for unit in corbel-agent kubelet; do systemctl show -P ExecMainStartTimestampMonotonic $unit; done"
+    ).split()
     test.check("the spare got that agent before its kubelet started", int(first[0]) < int(first[1]), first)
 
 

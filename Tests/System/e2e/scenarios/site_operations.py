@@ -52,8 +52,12 @@ def collect_bundle(test: Scenario, control: Host, worker: Host):
     lab.site.kubectl("create", "secret", "generic", "word", "--from-literal", "word=planted-at-the-site")
     lab.site.kubectl("create", "configmap", "word", "--from-literal", "word=planted-in-a-map")
     event = {
-        "apiVersion": "v1", "kind": "Event", "metadata": {"name": "word", "namespace": "default"},
-        "involvedObject": {"kind": "Pod", "namespace": "default", "name": "word"}, "reason": "Quoted", "type": "Normal",
+        "apiVersion": "v1",
+        "kind": "Event",
+        "metadata": {"name": "word", "namespace": "default"},
+        "involvedObject": {"kind": "Pod", "namespace": "default", "name": "word"},
+        "reason": "Quoted",
+        "type": "Normal",
         "message": "a pod has printed planted-at-the-hub and password=planted-in-an-event",
     }
     lab.site.kubectl("create", "-f", "-", input=json.dumps(event))
@@ -64,10 +68,14 @@ def collect_bundle(test: Scenario, control: Host, worker: Host):
     with tarfile.open(archive) as tar:
         files = {item.name.removeprefix("support-bundle/"): tar.extractfile(item).read().decode() for item in tar}
     for path, part in [
-        ("hub/edgeclusters.json", worker.name), ("hub/clusterrevisions.json", CLUSTER),
-        ("site/state.txt", f"kube-apiserver-{control.name}"), ("site/state.txt", "a pod has printed ***"),
-        ("site/state.txt", '"currentRevision"'), ("site/state.txt", "kind: HostMachine"),
-        (f"hosts/{control.name}.log", "corbel-agent"), (f"hosts/{worker.name}.log", "corbel-agent"),
+        ("hub/edgeclusters.json", worker.name),
+        ("hub/clusterrevisions.json", CLUSTER),
+        ("site/state.txt", f"kube-apiserver-{control.name}"),
+        ("site/state.txt", "a pod has printed ***"),
+        ("site/state.txt", '"currentRevision"'),
+        ("site/state.txt", "kind: HostMachine"),
+        (f"hosts/{control.name}.log", "corbel-agent"),
+        (f"hosts/{worker.name}.log", "corbel-agent"),
     ]:
         text = files.get(path, "")
         test.check(f"{path} has {part}", part in text, "" if part in text else text[:2000] or list(files))

@@ -25,11 +25,25 @@ TRIAL = 240
 def run(test: Scenario):
     [host] = test.start_hosts(1)
     ca = test.lab.directory / "site-ca.pem"
-    run_command("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=site",
-                "-out", ca)
+    run_command(
+        "openssl",
+        "req",
+        "-x509",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        "/CN=site",
+        "-out",
+        ca,
+    )
     site = {
         "proxy": {"httpProxy": f"http://{HUB_ADDRESS}:{PROXY_PORT}", "credentialsFrom": {"name": "proxy"}},
-        "caCertificates": [ca.read_text()], "nameservers": ["192.0.2.53"], "ntpServers": ["192.0.2.123"],
+        "caCertificates": [ca.read_text()],
+        "nameservers": ["192.0.2.53"],
+        "ntpServers": ["192.0.2.123"],
     }
     with proxy(test) as log:
         test.say("without a cluster, the host gets a task at once")
@@ -45,24 +59,30 @@ def run(test: Scenario):
         test.check("nothing has changed yet", not is_proxied(host) and not before.restarted())
         test.roll_out(update, "--downtime")
         check_settings(test, host, ca.read_text())
-        test.expect("the proxy carries the agent's connections",
-                    lambda: (f"CONNECT {HUB_ADDRESS}:{test.lab.hub.port}" in log.read_text() and is_proxied(host), ""))
+        test.expect(
+            "the proxy carries the agent's connections",
+            lambda: (f"CONNECT {HUB_ADDRESS}:{test.lab.hub.port}" in log.read_text() and is_proxied(host), ""),
+        )
         restarted = before.restarted()
         test.check("no pod has restarted", restarted <= {"containerd", "kubelet"}, restarted)
         check_password_is_hidden(test, host)
 
         plan = test.lab.hub.attempt("plan", "-f", "-", input=json.dumps(edge_host(host, site | port("192.0.2.99"))))
         refusal = plan.stdout + plan.stderr
-        test.check("a plan refuses another address for a member",
-                   plan.returncode == 1 and "must keep its address" in refusal, refusal)
+        test.check(
+            "a plan refuses another address for a member",
+            plan.returncode == 1 and "must keep its address" in refusal,
+            refusal,
+        )
 
         update = test.propose([edge_host(host, site | port("198.51.100.11"))])
         test.approve(update, "--downtime")
         test.expect_phase(update, "Halted")
         test.roll_out(test.propose([edge_host(host, site)]), "--downtime")
         addresses = host.run("ip", "-brief", "address", "show", "eth0")
-        test.check("the host has only its old address", host.address in addresses and "198.51" not in addresses,
-                   addresses)
+        test.check(
+            "the host has only its old address", host.address in addresses and "198.51" not in addresses, addresses
+        )
 
         host.cut_power()
         host.power_on()
@@ -88,8 +108,10 @@ def port(address: str) -> dict:
 def proxy(test: Scenario):
     """Runs a proxy that requires a password, at the hub's address. Yields the path of its log."""
     configuration, log = test.lab.directory / "tinyproxy.conf", test.lab.directory / "tinyproxy.log"
-    configuration.write_text(f'Listen {HUB_ADDRESS}\nPort {PROXY_PORT}\nTimeout 600\nLogFile "{log}"\n'
-                             f"LogLevel Connect\nBasicAuth {USER} {PASSWORD}\n")
+    configuration.write_text(
+        f'Listen {HUB_ADDRESS}\nPort {PROXY_PORT}\nTimeout 600\nLogFile "{log}"\n'
+        f"LogLevel Connect\nBasicAuth {USER} {PASSWORD}\n"
+    )
     with subprocess.Popen(["tinyproxy", "-d", "-c", configuration]) as process:
         try:
             yield log
@@ -117,10 +139,14 @@ def check_settings(test: Scenario, host: Host, ca: str):
     servers = host.run("resolvectl", "dns")
     test.check("systemd-resolved has the DNS server", "192.0.2.53" in servers, servers)
     # chronyd does not run in a container.
-    test.expect("chrony is configured with the time server",
-                lambda: ("server 192.0.2.123 " in host.run("cat", "/run/chrony-dhcp/corbel.conf"), ""), TRIAL)
+    test.expect(
+        "chrony is configured with the time server",
+        lambda: ("server 192.0.2.123 " in host.run("cat", "/run/chrony-dhcp/corbel.conf"), ""),
+        TRIAL,
+    )
     test.check("the system trusts the CA", ca in host.run("cat", "/etc/ssl/certs/ca-certificates.crt"))
     for service in ["containerd", "kubelet"]:
+
         def has_proxy():
             pid = host.run("systemctl", "show", "--property=MainPID", "--value", service).strip()
             environment = host.run("cat", f"/proc/{pid}/environ") if pid != "0" else ""
@@ -131,7 +157,8 @@ def check_settings(test: Scenario, host: Host, ca: str):
 
 def check_password_is_hidden(test: Scenario, host: Host):
     places = {
-        "the EdgeHost": json.dumps(checks.edge_host(test, host)), "the updates": json.dumps(test.lab.updates()),
+        "the EdgeHost": json.dumps(checks.edge_host(test, host)),
+        "the updates": json.dumps(test.lab.updates()),
         "the hub's log": test.lab.hub.log.read_text(),
         "the journal": host.run("journalctl", "--no-pager"),
         "the units": host.run("systemctl", "show", "containerd", "kubelet", "corbel-agent"),

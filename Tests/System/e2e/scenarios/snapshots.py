@@ -22,11 +22,24 @@ BUCKET = f"http://{HUB_ADDRESS}:8333/backups"
 KEY, SECRET = "corbel", "a/secret+key"
 S3 = {"url": f"{BUCKET}/edge", "credentialsFrom": {"name": "bucket"}}
 CREDENTIALS = {
-    "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bucket", "namespace": "default"},
+    "apiVersion": "v1",
+    "kind": "Secret",
+    "metadata": {"name": "bucket", "namespace": "default"},
     "stringData": {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET},
 }
-CURL = ["curl", "--fail", "-s", "--max-time", "20", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}",
-        "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+CURL = [
+    "curl",
+    "--fail",
+    "-s",
+    "--max-time",
+    "20",
+    "--aws-sigv4",
+    "aws:amz:us-east-1:s3",
+    "-u",
+    f"{KEY}:{SECRET}",
+    "-H",
+    "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+]
 
 
 def run(test: Scenario):
@@ -44,9 +57,19 @@ def run(test: Scenario):
 
     lab.hub.kill()
     offline = f"{CLUSTER}.offline"
-    lab.site.kubectl("create", "-f", "-", input=json.dumps({
-        "apiVersion": "corbel.dev/v1alpha1", "kind": "EtcdSnapshot",
-        "metadata": {"name": offline, "namespace": "default"}, "spec": {"clusterName": CLUSTER}}))
+    lab.site.kubectl(
+        "create",
+        "-f",
+        "-",
+        input=json.dumps(
+            {
+                "apiVersion": "corbel.dev/v1alpha1",
+                "kind": "EtcdSnapshot",
+                "metadata": {"name": offline, "namespace": "default"},
+                "spec": {"clusterName": CLUSTER},
+            }
+        ),
+    )
     expect_state(test, "the site takes a snapshot without the hub", lab.site, offline, "Taken")
     lab.hub.start()
     expect_state(test, "it reaches the hub when that is back", lab.hub.api, offline, "Stored")
@@ -122,8 +145,16 @@ def bucket(test: Scenario):
     identity = {"name": KEY, "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin"]}
     (directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
     command = [
-        os.environ["WEED"], "server", f"-dir={directory}", f"-ip={HUB_ADDRESS}", "-s3", "-s3.config=s3.json",
-        "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=128", "-volume.max=32", "-volume.minFreeSpace=0",
+        os.environ["WEED"],
+        "server",
+        f"-dir={directory}",
+        f"-ip={HUB_ADDRESS}",
+        "-s3",
+        "-s3.config=s3.json",
+        "-s3.port.iceberg=0",
+        "-master.volumeSizeLimitMB=128",
+        "-volume.max=32",
+        "-volume.minFreeSpace=0",
     ]
     with open(directory / "log", "w") as log, subprocess.Popen(command, cwd=directory, stderr=log) as server:
         try:

@@ -40,8 +40,12 @@ def run(test: Scenario):
     hosts = test.provision()
     events, usage = Events(test, hosts), Usage(test, hosts)
     ledgers = [Ledger("the site", lab.site), Ledger("the hub", lab.hub.api)]
-    with Traffic(lab.site) as traffic, checks.sampling(usage.sample, 15), \
-            checks.sampling(ledgers[0].write), checks.sampling(ledgers[1].write):
+    with (
+        Traffic(lab.site) as traffic,
+        checks.sampling(usage.sample, 15),
+        checks.sampling(ledgers[0].write),
+        checks.sampling(ledgers[1].write),
+    ):
         while usage.progress < 1:
             failures = len(traffic.failures)
             is_site_untouched = events.run_next(is_calm=usage.progress > 1 - CALM)
@@ -154,8 +158,9 @@ class Events:
         """{host} is cut off from all others for {seconds}"""
         for is_partitioned, pause in [(True, seconds), (False, 0)]:
             # A host that is rebooting has no cable.
-            self.test.expect("the switch changes", lambda: (
-                True, network.set_partitioned(host.name, is_partitioned) or ""))
+            self.test.expect(
+                "the switch changes", lambda: (True, network.set_partitioned(host.name, is_partitioned) or "")
+            )
             time.sleep(pause)
 
     def cut_uplink(self, _, seconds: float):
@@ -208,5 +213,8 @@ class Usage:
             early = max(value for progress, value in samples if progress < 1 - CALM)
             late = max(value for progress, value in samples if progress > 1 - CALM / 2)
             share, amount = GROWTH[resource]
-            self._test.check(f"{resource} of {program} levels off", late <= early * (1 + share) + amount,
-                             f"at most {early:.0f} before the calm, and {late:.0f} at its end")
+            self._test.check(
+                f"{resource} of {program} levels off",
+                late <= early * (1 + share) + amount,
+                f"at most {early:.0f} before the calm, and {late:.0f} at its end",
+            )

@@ -27,7 +27,7 @@ def values(**stages: list[dict]) -> dict:
 
 
 def run(test: Scenario):
-    host, = test.provision(1)
+    (host,) = test.provision(1)
     lab = test.lab
     good = {stage: [record(stage)] for stage in BOOT if stage != "network"}
     good["boot"].insert(0, {"name": "may fail", "optional": True, "commands": ["false"]})

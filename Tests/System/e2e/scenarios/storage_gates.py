@@ -43,7 +43,8 @@ def run(test: Scenario):
     set_status(test.lab.site, f"volumesnapshots/{first}", {"readyToUse": True})
 
     shown = test.lab.hub.attempt(
-        "plan", CLUSTER, "-f", "-", input=documents(test.lab.change("1.0.2", os={"values": REBOOT})))
+        "plan", CLUSTER, "-f", "-", input=documents(test.lab.change("1.0.2", os={"values": REBOOT}))
+    )
     finding = f"the virtual machine default/till cannot migrate, and blocks the drain of {worker.name}"
     test.check("the plan of a reboot names the virtual machine", finding in shown.stdout, shown.stdout + shown.stderr)
 
@@ -72,13 +73,22 @@ def create_objects(site: API, host: str):
     claim = item("v1", "PersistentVolumeClaim", spec=storage | {"resources": {"requests": {"storage": "1Mi"}}})
     claim["metadata"]["labels"] = {"app": "till"}
     machine = item(
-        "kubevirt.io/v1", "VirtualMachineInstance", "till",
+        "kubevirt.io/v1",
+        "VirtualMachineInstance",
+        "till",
         spec={"domain": {"devices": {}}, "evictionStrategy": "LiveMigrate"},
-        status={"phase": "Running", "nodeName": host, "conditions": [
-            {"type": "LiveMigratable", "status": "False", "reason": "DisksNotLiveMigratable"}]})
+        status={
+            "phase": "Running",
+            "nodeName": host,
+            "conditions": [{"type": "LiveMigratable", "status": "False", "reason": "DisksNotLiveMigratable"}],
+        },
+    )
     objects = [
         item("v1", "PersistentVolume", spec=storage | {"capacity": {"storage": "1Mi"}, "hostPath": {"path": "/srv"}}),
-        claim, machine, item("longhorn.io/v1beta2", "Volume"), item("ceph.rook.io/v1", "CephCluster", spec={}),
+        claim,
+        machine,
+        item("longhorn.io/v1beta2", "Volume"),
+        item("ceph.rook.io/v1", "CephCluster", spec={}),
         item("core.libopenstorage.org/v1", "StorageNode"),
     ]
     site.kubectl("create", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))

@@ -26,18 +26,23 @@ def run(test: Scenario):
     test.say("the version of a pack")
     change = lab.change("1.0.2", monitoring={"pack": {"name": "prometheus", "version": "1.0.1"}})
     roll_out(test, [next_prometheus(test), *change], "WorkloadRollout", {"prometheus"})
-    test.expect("Prometheus has the settings of the new version", lambda: (
-        "scrape_interval: 20s" in fetch(worker.address, PROMETHEUS_PORT, "/api/v1/status/config"), ""))
+    test.expect(
+        "Prometheus has the settings of the new version",
+        lambda: ("scrape_interval: 20s" in fetch(worker.address, PROMETHEUS_PORT, "/api/v1/status/config"), ""),
+    )
 
     test.say("a value of cluster.*")
     roll_out(test, lab.change("1.0.3", k8s={"values": MAX_PODS}), "ServiceRestart", {"kubelet"}, "--downtime")
-    test.expect("every node has room for 150 pods", lambda: (
-        all(node["status"]["capacity"]["pods"] == "150" for node in lab.nodes()), ""))
+    test.expect(
+        "every node has room for 150 pods",
+        lambda: (all(node["status"]["capacity"]["pods"] == "150" for node in lab.nodes()), ""),
+    )
 
     test.say("a value of stages.reconcile")
     roll_out(test, lab.change("1.0.4", os={"values": STAGE}), "ConfigReload", set())
-    test.expect("every host has the file", lambda: (
-        all(host.run("cat", "/etc/floor-plan") == "aisle 7" for host in hosts), ""))
+    test.expect(
+        "every host has the file", lambda: (all(host.run("cat", "/etc/floor-plan") == "aisle 7" for host in hosts), "")
+    )
 
     test.say("a value that nothing reads")
     roll_out(test, lab.change("1.0.5", k8s={"values": MAX_PODS + UNUSED}), "NoOp", set())
@@ -56,8 +61,10 @@ def roll_out(test: Scenario, change: list[dict], impact: str, restarts: set[str]
     test.check(f"the plan says {impact}", planned == impact, planned)
     before = processes.Snapshot(list(test.lab.hosts.values()))
     test.roll_out(update, *options)
-    test.expect("the cluster runs the new revision", lambda: (
-        field(test.lab.cluster(), "status", "currentRevision") == name(update), ""))
+    test.expect(
+        "the cluster runs the new revision",
+        lambda: (field(test.lab.cluster(), "status", "currentRevision") == name(update), ""),
+    )
     test.expect_green()
     checks.expect_no_terminating_pod(test)
     restarted = before.restarted()

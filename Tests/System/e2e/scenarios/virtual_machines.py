@@ -24,7 +24,9 @@ LIST = f"/clusters/default/{CLUSTER}/workloads/virtual-machines"
 COMPONENTS = ["api", "controller", "handler", "launcher"]
 PORT = 30081
 SERVICE = {
-    "apiVersion": "v1", "kind": "Service", "metadata": {"name": "erp", "namespace": "default"},
+    "apiVersion": "v1",
+    "kind": "Service",
+    "metadata": {"name": "erp", "namespace": "default"},
     "spec": {"type": "NodePort", "selector": {"vm.kubevirt.io/name": "erp"}, "ports": [{"port": 80, "nodePort": PORT}]},
 }
 
@@ -64,15 +66,17 @@ def kubevirt_layer() -> dict:
     layer["values"] = json.dumps({"pack": {"content": {"images": [{"image": image} for image in images]}}})
     manifest = layer["manifests"][0]
     manifest["content"] = manifest["content"].replace(
-        "  configuration:\n", "  configuration:\n    developerConfiguration: {useEmulation: true}\n")
+        "  configuration:\n", "  configuration:\n    developerConfiguration: {useEmulation: true}\n"
+    )
     return layer
 
 
 def create_cluster(test: Scenario):
     hub, layer = test.lab.hub, kubevirt_layer()
     version = layer["pack"]["version"]
-    hub.corbel("pack", "push", bundle.content(f"packs/kubevirt-{version}.yaml"), "--name=kubevirt",
-               f"--pack-version={version}")
+    hub.corbel(
+        "pack", "push", bundle.content(f"packs/kubevirt-{version}.yaml"), "--name=kubevirt", f"--pack-version={version}"
+    )
     bundle.push_images(hub)
     hub.corbel("image", "push", guest.layout(), guest.IMAGE)
     profile = hub.api.get(f"{CORBEL_API}/clusterprofiles/{PROFILE}-{FIRST_VERSION}")["spec"]
@@ -81,8 +85,9 @@ def create_cluster(test: Scenario):
     hosts = test.start_hosts(3)
     test.create_cluster([control_plane(hosts)], profiles=[{"name": PROFILE, "version": VERSION}])
     phase = ["get", "kubevirt", "kubevirt", "-n", "kubevirt", "-o", "jsonpath={.status.phase}"]
-    test.expect("KubeVirt is deployed", lambda: ((seen := test.lab.site.kubectl(*phase)) == "Deployed", seen),
-                PROVISIONING)
+    test.expect(
+        "KubeVirt is deployed", lambda: ((seen := test.lab.site.kubectl(*phase)) == "Deployed", seen), PROVISIONING
+    )
     return hosts
 
 
@@ -105,8 +110,15 @@ def expect_boot(test: Scenario, what: str, is_expected=bool) -> str:
 def create_machine(test: Scenario, page) -> str:
     page.open(LIST)
     page.click("Create")
-    page.fill({"Name": "erp", "Image": guest.IMAGE, "Memory in GiB": "1", "Disk in GiB": "",
-               "SSH public key": "ssh-ed25519 AAAA ada"})
+    page.fill(
+        {
+            "Name": "erp",
+            "Image": guest.IMAGE,
+            "Memory in GiB": "1",
+            "Disk in GiB": "",
+            "SSH public key": "ssh-ed25519 AAAA ada",
+        }
+    )
     page.inspect("machine-new")
     page.click("Create")
     test.lab.site.kubectl("create", "-f", "-", input=json.dumps(SERVICE))
@@ -119,9 +131,15 @@ def create_machine(test: Scenario, page) -> str:
 def show_screen(test: Scenario, page):
     page.click("Screen")
     page.press("Connect")
-    page.wait("the guest's screen is drawn", lambda: guest.GREEN == page.script("""
+    page.wait(
+        "the guest's screen is drawn",
+        lambda: (
+            guest.GREEN
+            == page.script("""
         const canvas = document.querySelector(".stream canvas")
-        return canvas?.width && canvas.getContext("2d").getImageData(300, 200, 1, 1).data.slice(0, 3).join()"""))
+        return canvas?.width && canvas.getContext("2d").getImageData(300, 200, 1, 1).data.slice(0, 3).join()""")
+        ),
+    )
     page.inspect("machine-screen")
     test.check("the console shows its screen", True)
 
@@ -130,8 +148,11 @@ def migrate(test: Scenario, page, boot: str):
     before = instance(test)["status"]["nodeName"]
     page.open(LIST)
     page.click("Migrate", "Migrate")
-    test.expect("the console moves it to another host",
-                lambda: ((now := instance(test)["status"]["nodeName"]) != before, now), 2 * SOON)
+    test.expect(
+        "the console moves it to another host",
+        lambda: ((now := instance(test)["status"]["nodeName"]) != before, now),
+        2 * SOON,
+    )
     page.see(f"Running {instance(test)['status']['nodeName']}", within="Virtual machines")
     expect_boot(test, "the guest has not restarted", boot.__eq__)
 
@@ -166,4 +187,6 @@ def create_with_disk(test: Scenario, page):
     page.inspect("machines-without-cdi")
     machine = test.lab.site.get("/apis/kubevirt.io/v1/namespaces/default/virtualmachines/archive")
     source = machine["spec"]["dataVolumeTemplates"][0]["spec"]["source"]
-    test.check("KubeVirt accepts one with a disk, which only CDI could fill", source["registry"]["pullMethod"] == "node")
+    test.check(
+        "KubeVirt accepts one with a disk, which only CDI could fill", source["registry"]["pullMethod"] == "node"
+    )

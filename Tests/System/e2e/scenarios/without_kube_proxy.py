@@ -16,9 +16,9 @@ SYSTEMS = [NEXT_SYSTEM]
 # As in docs/reference/host-configuration.md.
 VALUES = {
     "k8s": {"cluster": {"config": {"initConfiguration": {"skipPhases": ["addon/kube-proxy"]}}}},
-    "cni": {"charts": {"cilium": {
-        "kubeProxyReplacement": True, "k8sServiceHost": "127.0.0.1", "k8sServicePort": 6444,
-    }}},
+    "cni": {
+        "charts": {"cilium": {"kubeProxyReplacement": True, "k8sServiceHost": "127.0.0.1", "k8sServicePort": 6444}}
+    },
 }
 blocker = bundle.blocker
 

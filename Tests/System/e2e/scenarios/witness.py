@@ -52,8 +52,11 @@ def run(test: Scenario):
     pods = lab.site.items("/api/v1/namespaces/kube-system/pods?labelSelector=component%3Detcd")
     images = {pod["spec"]["containers"][0]["image"] for pod in pods}
     kubelets = {field(node, "status", "nodeInfo", "kubeletVersion") for node in lab.nodes()}
-    test.check("all three have the new kubelet, and the same etcd",
-               kubelets == {f"v{programs.NEXT_KUBERNETES}"} and len(images) == 1 and len(pods) == 3, [kubelets, images])
+    test.check(
+        "all three have the new kubelet, and the same etcd",
+        kubelets == {f"v{programs.NEXT_KUBERNETES}"} and len(images) == 1 and len(pods) == 3,
+        [kubelets, images],
+    )
 
 
 def expect_roles(test: Scenario, witness, servers):
@@ -65,6 +68,7 @@ def expect_roles(test: Scenario, witness, servers):
     test.expect("apart from DaemonSets, the witness runs only etcd", runs_only_etcd)
     etcd.expect_members(test, [witness, *servers])
     endpoints = field(test.lab.cluster(), "status", "site", "endpoints")
-    test.check("only the servers have API servers",
-               endpoints == [f"{host.address}:6443" for host in servers], endpoints)
+    test.check(
+        "only the servers have API servers", endpoints == [f"{host.address}:6443" for host in servers], endpoints
+    )
     test.check("the witness does not hold the virtual IP", not checks.virtual_ip_holders([witness]))
