@@ -1,14 +1,15 @@
 import ContentStore
 import CorbelAPI
 public import Effects
-import ImageFormat
+public import ImageFormat
 public import Logging
 import OCI
 public import Registry
 import Synchronization
 public import Workers
 
-/// Computes the patch between two image files when the first host asks for it, and stores it in the project's registry.
+/// Computes the patch between two image files, and stores it in the project's registry. It starts when an update needs
+/// the patch, or else when the first host asks for it.
 public final class PatchService: Sendable {
     private struct Pair: Hashable {
         var project: String
@@ -45,14 +46,20 @@ public final class PatchService: Sendable {
 
     private let registry: Registry
     private let workers: Workers
+    private let threshold: Int64
     private let time: any TimeSource
     private let logger: Logger
     private let state = Mutex(State())
     private let queue = AsyncStream.makeStream(of: Pair.self)
 
-    public init(registry: Registry, workers: Workers, time: any TimeSource, logger: Logger) {
+    /// - Parameter threshold: The number of missing bytes from which hosts ask for a patch.
+    public init(
+        registry: Registry, workers: Workers, threshold: Int64 = ImagePatch.threshold, time: any TimeSource,
+        logger: Logger
+    ) {
         self.registry = registry
         self.workers = workers
+        self.threshold = threshold
         self.time = time
         self.logger = logger
     }
@@ -64,11 +71,25 @@ public final class PatchService: Sendable {
         guard let new = repository.patchedImage, let old = Digest("sha256:" + tag), old != new else { return }
         let pair = Pair(project: repository.project, old: old, new: new)
         if !state.withLock({ $0.active.contains(pair) }) {
-            let tags = try await registry.tags(in: repository)
-            guard !tags.contains(tag), tags.count < Self.sourceLimit, try await images(of: pair) != nil, enqueue(pair)
-            else { return }
+            guard try await isMissing(pair), try await images(of: pair) != nil, enqueue(pair) else { return }
         }
         throw StatusError(.tooManyRequests, "the hub is computing this patch")
+    }
+
+    /// Starts the patch that hosts will ask for on their way from one image to another, if they will.
+    ///
+    /// Half of the queue stays free for patches that a host waits for already.
+    func anticipate(from old: Digest, to new: Digest, in project: String) async throws {
+        let pair = Pair(project: project, old: old, new: new)
+        guard try await isMissing(pair), let images = try await images(of: pair),
+            try await ImageDelta(to: images.new, from: [images.old.bytes]).fetchedBytes >= threshold
+        else { return }
+        _ = enqueue(pair, within: (Self.queueLimit.all / 2, Self.queueLimit.tenant / 2))
+    }
+
+    private func isMissing(_ pair: Pair) async throws -> Bool {
+        let tags = try await registry.tags(in: pair.repository)
+        return !tags.contains(pair.old.hexadecimal) && tags.count < Self.sourceLimit
     }
 
     /// Computes the patches until it is cancelled: two at a time, of different tenants. Call it once.
@@ -101,11 +122,11 @@ public final class PatchService: Sendable {
         state.withLock { _ = $0.active.remove(pair) }
     }
 
-    private func enqueue(_ pair: Pair) -> Bool {
+    private func enqueue(_ pair: Pair, within limit: (all: Int, tenant: Int) = queueLimit) -> Bool {
         state.withLock { state in
             state.failures = state.failures.filter { time.uptime - $0.value < Self.retryInterval }
-            guard state.failures[pair] == nil, state.active.count < Self.queueLimit.all,
-                state.active.count(where: { $0.tenant == pair.tenant }) < Self.queueLimit.tenant
+            guard state.failures[pair] == nil, state.active.count < limit.all,
+                state.active.count(where: { $0.tenant == pair.tenant }) < limit.tenant
             else { return false }
             if state.active.insert(pair).inserted { queue.continuation.yield(pair) }
             return true

@@ -11,6 +11,7 @@ import Effects
 import EffectsLinux
 import FleetRollouts
 import Forecasts
+import HubRegistry
 import HubSync
 import Logging
 import Notifications
@@ -33,6 +34,7 @@ struct HubControllers: Sendable {
     /// `nil` disables forecasts.
     let rehearser: (any UpdateRehearser)?
     let registry: Registry
+    let patches: UpdatePatches
     let resolver: HubResolver
     let catalogs: CatalogSync
     let notifier: Notifier
@@ -69,6 +71,7 @@ struct HubControllers: Sendable {
                 supervised("forecasts", forecasts?.run), supervised("outdated forecasts", outdated.run),
                 supervised("notifications", notifier.run), supervised("halt queries", queries.run),
                 supervised("provisioning", provision),
+                supervised("patches", patches.run),
                 supervised("sharing", SharingSync(client: client, registry: registry, time: time, logger: logger).run),
             ])
         }

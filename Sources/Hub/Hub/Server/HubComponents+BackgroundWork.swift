@@ -32,7 +32,10 @@ extension HubComponents {
     private func makeControllers(leading housekeeping: Housekeeping?) -> HubControllers {
         let (time, logger) = (environment.time, environment.logger)
         return HubControllers(
-            client: client, rehearser: environment.rehearser, registry: registry, resolver: resolver,
+            client: client, rehearser: environment.rehearser, registry: registry,
+            patches: UpdatePatches(
+                patches, ownHost: environment.configuration.ownHost, client: client, time: time, logger: logger),
+            resolver: resolver,
             catalogs: CatalogSync(client: client, importer: importer, time: time, logger: logger),
             notifier: makeNotifier(),
             provision: {

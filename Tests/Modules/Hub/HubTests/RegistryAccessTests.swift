@@ -31,7 +31,7 @@ struct RegistryAccessTests {
     init() {
         client = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         patches = PatchService(
-            registry: registry, workers: .inProcess, time: ManualClock(), logger: Logger(label: "test"))
+            registry: registry, workers: .inProcess, threshold: 1, time: ManualClock(), logger: Logger(label: "test"))
     }
 
     /// Returns the digest of one of nine images.
@@ -128,10 +128,7 @@ struct RegistryAccessTests {
         let repository = Repository.patches(to: new, of: "default")
         let path = "\(repository)/manifests/\(old.hexadecimal)"
         #expect(await status("GET", path, till) == 403)
-        var revision = ClusterRevision(try await client.get(ClusterRevision.key(namespace: "default", name: "r1")))
-        try await client.delete(revision.key)
-        (revision.resourceVersion, revision.spec["os", "image"]) = ("", .string("os@\(new)"))
-        _ = try await client.create(revision, by: "test")
+        try await replaceImage(of: "r1", with: new)
 
         #expect(await status("GET", path, till) == 429)
         #expect(await status("GET", "\(repository)/manifests/\(Self.digest(1).suffix(64))", till) == 404)
@@ -140,6 +137,36 @@ struct RegistryAccessTests {
         let layer = try #require(try await registry.manifest(.tag(old.hexadecimal), in: repository)?.layers.first)
         #expect(await status("GET", "\(repository)/blobs/\(layer.digest)", till) == 200)
         #expect(await status("GET", "\(repository)/blobs/\(Self.digest(7))", till) == 403)
+    }
+
+    @Test("A new update starts its patch before any host asks")
+    func updateStartsPatch() async throws {
+        _ = try await createShop()
+        let images = try await ImageUpdate()
+        var digests: [Digest] = []
+        for (name, bytes) in [("r1", images.old), ("r2", images.new)] {
+            let digest = try await registry.writeBlob(bytes, as: .systemImage, in: .content(of: "default")).digest
+            try await replaceImage(of: name, with: digest)
+            digests.append(digest)
+        }
+        let watcher = UpdatePatches(
+            patches, ownHost: nil, client: client, time: ManualClock(), logger: Logger(label: "test"))
+        async let _ = patches.run()
+        async let _ = watcher.run()
+        // The watch may start after the first of these updates.
+        try await until {
+            try await createUpdate(to: "r2", from: "r1", till: "r1")
+            try await client.delete(ClusterUpdate.key(namespace: "default", name: "r2"))
+            return try await registry.tags(in: .patches(to: digests[1], of: "default")) == [digests[0].hexadecimal]
+        }
+    }
+
+    private func replaceImage(of name: String, with digest: Digest) async throws {
+        var revision = ClusterRevision(try await client.get(ClusterRevision.key(namespace: "default", name: name)))
+        try await client.delete(revision.key)
+        revision.resourceVersion = ""
+        revision.spec["os", "image"] = .string("os@\(digest)")
+        _ = try await client.create(revision, by: "test")
     }
 
     @Test("A host pulls the signatures of its cluster's images, and of no others", arguments: [("1", 200), ("2", 403)])
