@@ -48,7 +48,7 @@ extension Kubeadm {
         // A kubelet that has reached no API server since its start does not replace a static pod that has changed.
         var restart = restartKubelet
         restart.unless = [isUp]
-        let isApplied = HostCondition.fileIs(try applied(node))
+        let isApplied = try isApplied(node)
         let steps =
             try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + applyEtcdQuota(node) + [
                 sync, restart, wait,
@@ -58,7 +58,7 @@ extension Kubeadm {
                 var step = step
                 // The host has waited for its components already.
                 step.gracePeriod = .zero
-                step.unless.insert(isApplied, at: 0)
+                step.unless.insert(contentsOf: isApplied, at: 0)
                 return step
             }
     }
@@ -72,7 +72,7 @@ extension Kubeadm {
         let etcd = HostStep(
             "wait until etcd keeps its quorum without this member",
             .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout),
-            unless: [.fileIs(try applied(node))])
+            unless: try isApplied(node))
         var first = try startControlPlane(node) + repairControlPlane(node)
         if node.isWitness {
             first += renderWitnessEtcd(node, onlyIf: Self.canRenderEtcd)
@@ -142,11 +142,11 @@ extension Kubeadm {
         // kubeadm only waits until the new API server's pod runs.
         if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
         if restartsNode { steps.append(restartKubelet) }
-        let isApplied = HostCondition.fileIs(try applied(node))
+        let isApplied = try isApplied(node)
         return steps.map { step in
             var step = step
             // First, since it is the quickest to check.
-            step.unless.insert(isApplied, at: 0)
+            step.unless.insert(contentsOf: isApplied, at: 0)
             return step
         } + (try recordApplied(node))
     }
@@ -207,10 +207,20 @@ extension Kubeadm {
 /// The record of the configuration with which kubeadm has completed. It is absent while kubeadm applies another one, so
 /// that an interrupted change is applied again, forward or back.
 extension Kubeadm {
-    private func applied(_ node: NodeSpecification) throws -> HostFile {
-        var file = try configuration(node)
+    private func applied(_ node: NodeSpecification, closesWatches: Bool = true) throws -> HostFile {
+        var file = try configuration(node, closesWatches: closesWatches)
         file.path = Self.appliedPath
         return file
+    }
+
+    /// Returns conditions of which one holds if the node runs this configuration.
+    ///
+    /// What Corbel 0.1 has applied counts too. The plan for a new agent announces no restart of the API server, so that
+    /// gets the newer argument with the next change of Kubernetes.
+    private func isApplied(_ node: NodeSpecification) throws -> [HostCondition] {
+        let current = try applied(node)
+        let earlier = try applied(node, closesWatches: false)
+        return [.fileIs(current)] + (earlier == current ? [] : [.fileIs(earlier)])
     }
 
     func recordApplied(_ node: NodeSpecification) throws -> [HostStep] {
@@ -248,14 +258,14 @@ extension Kubeadm {
     /// Restores kubelet's configuration from the host's own copy, if there is one. kubeadm then has nothing left to do.
     private func restoreKubelet(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
         let saved = try savedKubeletConfiguration(node)
-        let isApplied = HostCondition.fileIs(try applied(node))
+        let isApplied = try isApplied(node)
         let restore = HostStep(
             "restore kubelet's configuration", .concatenate([saved], into: Self.kubeletConfiguration))
         let steps = try [clearApplied, restore] + removeFormerPolicies(node) + (restartsNode ? [restartKubelet] : [])
         return try (steps + recordApplied(node)).map { step in
             var step = step
             step.onlyIf.append(.fileExists(saved))
-            step.unless.append(isApplied)
+            step.unless += isApplied
             return step
         }
     }

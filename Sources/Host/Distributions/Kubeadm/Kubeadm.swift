@@ -30,8 +30,12 @@ public struct Kubeadm: KubernetesDistribution {
     ///
     /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields.
     public func configuration(_ node: NodeSpecification) throws -> HostFile {
-        let values = try KubeadmValues(node)
-        var documents = KubeadmConfiguration(node: node, values: values.hardened).documents
+        try configuration(node, closesWatches: true)
+    }
+
+    func configuration(_ node: NodeSpecification, closesWatches: Bool) throws -> HostFile {
+        let values = try KubeadmValues(node).hardened
+        var documents = KubeadmConfiguration(node: node, values: values, closesWatches: closesWatches).documents
         if KubeadmV1beta3.applies(to: node.kubernetesVersion) { documents = KubeadmV1beta3.converted(documents) }
         // kubeadm reads JSON as YAML, with `---` between documents.
         let text = documents.map(\.prettyText).joined(separator: "\n---\n") + "\n"

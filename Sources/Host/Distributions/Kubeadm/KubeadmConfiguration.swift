@@ -7,12 +7,16 @@ import CorbelAPI
 struct KubeadmConfiguration {
     var node: NodeSpecification
     var values: KubeadmValues
+    /// Whether the API server closes its watches when it stops. Otherwise it waits until it is killed.
+    var closesWatches = true
 
     static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
     /// The API server's argument for the CAs whose client certificates it accepts.
     static let clientCAFlag = "client-ca-file"
     /// The API server's argument that lets the agent listen on the same port at the site's address.
     static let portSharingFlag = "permit-port-sharing"
+    /// The API server's argument for the time within which it closes its watches. It exists from Kubernetes 1.27 on.
+    private static let watchGracePeriodFlag: JSONValue = "shutdown-watch-termination-grace-period"
     private static let taintsFlag = "register-with-taints"
 
     /// All documents, in the order of the file. Each kubeadm command uses those that it needs.
@@ -43,7 +47,12 @@ struct KubeadmConfiguration {
     /// By default, kubeadm makes the API server trust only the cluster's own CA for client certificates.
     private var apiServerArguments: [JSONValue] {
         let given = values.clusterConfiguration["apiServer", "extraArgs"]?.arrayValue ?? []
-        let arguments = given + [["name": .string(Self.portSharingFlag), "value": "true"]]
+        var arguments = given + [["name": .string(Self.portSharingFlag), "value": "true"]]
+        if closesWatches, node.runsAPIServer, SemanticVersion(node.kubernetesVersion)?.minor ?? 0 >= 27,
+            !given.contains(where: { $0["name"] == Self.watchGracePeriodFlag })
+        {
+            arguments.insert(["name": Self.watchGracePeriodFlag, "value": "2s"], at: 0)
+        }
         if node.hostCA.isEmpty { return arguments }
         return arguments + [
             ["name": .string(Self.clientCAFlag), "value": .string(Kubeadm.clientCABundle)]

@@ -76,6 +76,32 @@ struct KubeadmTests {
             ])
     }
 
+    @Test(
+        "The API server closes its watches when it stops, unless it is too old or the layer has its own time",
+        arguments: [("1.33.6", nil, ["2s"]), ("1.27.0", nil, ["2s"]), ("1.26.9", nil, []), ("1.33.6", "9s", ["9s"])]
+            as [(String, String?, [String])])
+    func closesWatches(version: String, given: String?, expected: [String]) throws {
+        var node = Self.node { $0.kubernetesVersion = version }
+        if let given {
+            let argument: JSONValue = ["name": "shutdown-watch-termination-grace-period", "value": .string(given)]
+            node.values["cluster", "config", "clusterConfiguration", "apiServer", "extraArgs"] = [argument]
+        }
+        let found = try Kubeadm().configuration(node).text.matches(of: /shutdown-watch\D+(\d+s)/)
+        #expect(found.map { String($0.output.1) } == expected)
+    }
+
+    @Test(
+        "A new agent does not run kubeadm on a host that Corbel 0.1 has configured",
+        arguments: [HostPool.Role.controlPlane, .worker])
+    func acceptsEarlierConfiguration(role: HostPool.Role) throws {
+        let earlier = try Kubeadm().configuration(Self.node(role)).text.replacing(
+            /\{\s*"name": "shutdown-watch[^}]*\},\s*/, with: "")
+        let record = HostFile(path: "/etc/kubernetes/corbel/kubeadm-applied.json", text: earlier, mode: 0o600)
+        let due = try Kubeadm().configure(Self.node(role)).filter { !$0.unless.contains(.fileIs(record)) }
+        #expect(!earlier.contains("shutdown-watch"))
+        #expect(commands(due).filter { $0.hasPrefix("kubeadm") || $0.hasPrefix("remove") } == [])
+    }
+
     @Test("The API server trusts the hosts' own CA and keeps its configured arguments")
     func trustsHostCA() throws {
         let node = Self.node {
