@@ -76,6 +76,12 @@ struct HostDriver: Sendable {
         // and the result of the check soon becomes stale.
         var mustDeliver = batch.last?.operation == .reboot
         while let action = remaining.popFirst() {
+            let start = effects.time.uptime
+            // Only the name of the operation, without its arguments.
+            defer {
+                logger.record(
+                    step: String("\(action.operation)".prefix(while: \.isLetter)), lasting: effects.time.uptime - start)
+            }
             do {
                 if mustDeliver, action.operation == .confirmQuorum || action.operation == .reboot {
                     mustDeliver = false

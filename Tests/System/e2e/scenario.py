@@ -15,6 +15,8 @@ from corbel_dev.lab.lab import CLUSTER, CORBEL_API, Lab, Observation, control_pl
 from corbel_dev.lab.systems import System
 from corbel_dev.lab.traffic import Traffic
 
+from . import timings
+
 # Time limits in seconds. They are several times what two cores need, since only a failure reaches them.
 SOON = 240
 PROVISIONING = 1200
@@ -39,6 +41,8 @@ class Scenario:
         self.lab = lab
         self._start = time.monotonic()
         self._has_failed = False
+        self._steps: list[timings.Step] = []
+        self._last_check = self._start
 
     def play(self, body: Callable[["Scenario"], None]) -> bool:
         """Returns whether all expectations held. If not, the lab's directory has all logs."""
@@ -52,6 +56,10 @@ class Scenario:
         except Exception:
             self.check("the scenario runs to its end", False, traceback.format_exc())
         self.lab.save_logs(with_objects=self._has_failed)
+        self.say(f"the longest steps of the scenario:{timings.longest(self._steps)}")
+        journals = "".join(file.read_text() for file in self.lab.directory.glob("*/journal.log"))
+        if steps := timings.agent_steps(journals):
+            self.say(f"the longest steps of its agents:{timings.longest(steps)}")
         return not self._has_failed
 
     def say(self, text: str, mark: str = "·"):
@@ -63,6 +71,8 @@ class Scenario:
     def check(self, what: str, holds: bool, seen: object = ""):
         """Records an expectation. The scenario continues even if it does not hold."""
         self._has_failed |= not holds
+        self._steps.append((time.monotonic() - self._last_check, what))
+        self._last_check = time.monotonic()
         if holds:
             self.say(f"{what} ({textwrap.shorten(str(seen), 100)})" if seen != "" else what, "✓")
         else:
@@ -222,6 +232,12 @@ class Scenario:
         downtimes = sorted((host.boots[-2].ended, host.boots[-1].started) for host in hosts if len(host.boots) > 1)
         in_turn = all(earlier[1] < later[0] for earlier, later in zip(downtimes, downtimes[1:]))
         self.check("no two hosts were down at the same time", in_turn)
+
+    def check_api_servers_exited(self, hosts: list[Host]):
+        """Checks that the hosts have stopped API servers, and killed none at the end of its grace period."""
+        stops = [stop for host in hosts for stop in timings.stops(host.journal(), "kube-apiserver")]
+        seen = ", ".join(f"{ending} after {seconds:.0f} s" for seconds, ending in stops)
+        self.check("each API server has exited by itself", {ending for _, ending in stops} == {"exited"}, seen)
 
     def report_forecast(self, update: dict):
         """Prints how long an update took, beside its forecast."""

@@ -87,11 +87,13 @@ class Host:
         """Returns the path by which the lab reaches a file of the running host."""
         return Path(f"/proc/{self._init()}/root{path}")
 
+    def journal(self) -> str:
+        return self.run("journalctl", "--no-pager", "--output", "short-iso-precise", timeout=60)
+
     def save_logs(self):
         """Copies the journal of all boots and the logs of the pods next to `console.log`, if the host is up."""
         with suppress(LabError):
-            journal = self.run("journalctl", "--no-pager", "--output", "short-iso-precise", timeout=60)
-            (self.directory / "journal.log").write_text(journal)
+            (self.directory / "journal.log").write_text(self.journal())
             run("cp", "-rT", self.path("/var/log/pods"), self.directory / "pods")
 
     def has_foreign_process(self) -> bool:

@@ -19,6 +19,8 @@ struct StepRunner: Sendable {
         for step in steps {
             guard try await isDue(step) else { continue }
             logger.info("running a step", metadata: ["step": "\(step.name)"])
+            let start = effects.time.uptime
+            defer { logger.record(step: step.name, lasting: effects.time.uptime - start) }
             do {
                 try await run(step.operation)
             } catch let failure as HostFailure where step.mayFail {
@@ -128,5 +130,13 @@ struct StepRunner: Sendable {
             }
             try await effects.time.sleep(for: .milliseconds(500))
         }
+    }
+}
+
+extension Logger {
+    /// Logs how long a step has taken, if that is at least a second.
+    func record(step: @autoclosure () -> String, lasting duration: Duration) {
+        guard duration >= .seconds(1) else { return }
+        info("a step has ended", metadata: ["step": "\(step())", "seconds": "\(duration.components.seconds)"])
     }
 }

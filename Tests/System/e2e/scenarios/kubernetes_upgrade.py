@@ -44,6 +44,7 @@ def run(test: Scenario):
     served = {test.lab.site.get("/version", server=f"{host.address}:{API_PORT}")["gitVersion"] for host in control}
     test.check(f"every API server reports {NEW}", served == {f"v{NEW}"}, served)
     expect_containerd(test, {host.name: 2 for host in hosts})
+    test.check_api_servers_exited(control)
     check_no_pulls(test)
     check_snapshot(test)
     etcd.expect_members(test, control)
