@@ -46,7 +46,7 @@ public struct ComponentRuntime: Sendable {
                 try await pass(of: &component, isFailing: status.failure != nil)
                 status = ComponentStatus()
                 errors.change { $0[first.name] = nil }
-                try await wait(for: inputs, atMost: component.interval)
+                try await time.wait(for: inputs, atMost: component.interval)
             } catch {
                 try Task.checkCancellation()
                 if time.uptime - start >= Self.settlingTime { status = ComponentStatus() }
@@ -71,14 +71,6 @@ public struct ComponentRuntime: Sendable {
         }
     }
 
-    private func wait(for inputs: [Input], atMost interval: Duration?) async throws {
-        if inputs.isEmpty, let interval { return try await time.sleep(for: interval) }
-        var waits: [(@Sendable () async throws -> Void)?] = inputs.map { $0.changed }
-        waits.append { if let interval { try await time.sleep(for: interval) } else { await Signal().wait() } }
-        try await runTogether(waits)
-        try Task.checkCancellation()
-    }
-
     private func record(_ error: any Error, of name: String, in status: inout ComponentStatus) {
         var isNew = false
         if let error = error as? StatusError,
@@ -93,5 +85,18 @@ public struct ComponentRuntime: Sendable {
         logger.log(
             level: isNew ? .warning : .debug, "a component has failed",
             metadata: ["component": "\(name)", "error": "\(error)"])
+    }
+}
+
+extension TimeSource {
+    /// Returns when one of the inputs has changed, or after `interval` unless that is `nil`.
+    ///
+    /// - Throws: `CancellationError`.
+    public func wait(for inputs: [Input], atMost interval: Duration?) async throws {
+        if inputs.isEmpty, let interval { return try await sleep(for: interval) }
+        var waits: [(@Sendable () async throws -> Void)?] = inputs.map { $0.changed }
+        waits.append { if let interval { try await sleep(for: interval) } else { await Signal().wait() } }
+        try await runTogether(waits)
+        try Task.checkCancellation()
     }
 }

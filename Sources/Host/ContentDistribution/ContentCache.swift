@@ -2,7 +2,7 @@ import ContentStore
 public import CorbelAPI
 public import Effects
 public import Logging
-import OCI
+public import OCI
 public import Registry
 
 /// The host's copy of OS images, layer content and container images, and the only way by which they reach it.
@@ -26,6 +26,7 @@ public actor ContentCache {
     public nonisolated let registry: Registry
     public nonisolated let images: HostImages
     private let fetcher: ContentFetcher
+    private let runsKubernetes: @Sendable () async -> Bool
     private let time: any TimeSource
     private let logger: Logger
     private let queue = AsyncStream.makeStream(of: ContentItem.self)
@@ -37,10 +38,15 @@ public actor ContentCache {
     private var kept: Set<ContentItem>?
     private var lastUse: Duration
 
-    public init(_ fetcher: ContentFetcher, time: any TimeSource, logger: Logger) {
+    /// - Parameter runsKubernetes: Returns whether the host has a datastore member or workloads to protect.
+    public init(
+        _ fetcher: ContentFetcher, runsKubernetes: @escaping @Sendable () async -> Bool = { true },
+        time: any TimeSource, logger: Logger
+    ) {
         registry = fetcher.registry
         images = fetcher.images
         self.fetcher = fetcher
+        self.runsKubernetes = runsKubernetes
         self.time = time
         self.logger = logger
         lastUse = time.uptime
@@ -53,11 +59,26 @@ public actor ContentCache {
         }
     }
 
+    /// Runs work that keeps the disk busy: at `BackgroundPriority`, unless the host has nothing else to do.
+    public nonisolated func transfer<Value: Sendable>(_ body: @Sendable () async throws -> Value) async throws -> Value
+    {
+        try await runsKubernetes() ? BackgroundPriority.run(body) : body()
+    }
+
     /// Whether the cache has an item, which is about to be read.
     public func contains(_ item: ContentItem) async throws -> Bool {
         try await untilRemovalEnds()
         lastUse = time.uptime
         return try await registry.contains(item)
+    }
+
+    /// Whether this host or a control-plane host has an image file, so that fetching it would not use the site's link.
+    public nonisolated func siteHasImage(_ digest: Digest) async throws -> Bool {
+        let item = ContentItem.blob(digest, .systems)
+        if try await contains(item) { return true }
+        for peer in await fetcher.sources().peers
+        where (try? await peer.cache.size(ofBlob: digest, in: item.repository)) != nil { return true }
+        return false
     }
 
     /// Brings an item into the cache. A tag is resolved again, unless the hub cannot do that.
@@ -144,7 +165,7 @@ public actor ContentCache {
 
     private func download(_ item: ContentItem) async {
         let fetch: @Sendable () async throws -> Bool = { [self, fetcher] in
-            try await BackgroundPriority.run { try await fetcher.fetch(item) { await self.record($0, of: item) } }
+            try await transfer { try await fetcher.fetch(item) { await self.record($0, of: item) } }
         }
         let abandon: @Sendable () async throws -> Bool = { try await self.untilAbandoned(item) }
         do {

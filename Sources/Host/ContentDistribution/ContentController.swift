@@ -1,3 +1,4 @@
+public import AgentRuntime
 public import CorbelAPI
 public import Effects
 public import Logging
@@ -15,6 +16,8 @@ public struct ContentController: Sendable {
     let cache: ContentCache
     /// Returns the current plan; `nil` while it is unknown.
     let plan: @Sendable () async throws -> ContentPlan?
+    /// Returns what makes the controller read the plan before ``planInterval`` is over.
+    public var planInputs: @Sendable () -> [Input] = { [] }
     /// Returns the revisions that the host has reported as complete, perhaps before it restarted.
     let reported: @Sendable () async -> [String]
     let report: @Sendable (ContentStatus) async -> Void
@@ -48,7 +51,7 @@ public struct ContentController: Sendable {
 
     private func nextPlan(after current: ContentPlan?) async throws -> ContentPlan {
         while true {
-            try await time.sleep(for: Self.planInterval)
+            try await time.wait(for: planInputs(), atMost: Self.planInterval)
             // While the cluster cannot be read, the last plan holds.
             if let found = try? await plan(), found != current { return found }
         }

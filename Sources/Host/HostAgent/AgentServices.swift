@@ -72,7 +72,8 @@ struct AgentServices: Sendable {
             images: images, sources: { await clients.sources() }, room: { try await record.imageRoom() })
         // A hub at the site sends the chunks sooner than it computes a patch.
         if configuration.isLocallyManaged { fetcher.patchThreshold = .max }
-        cache = ContentCache(fetcher, time: effects.time, logger: logger)
+        cache = ContentCache(
+            fetcher, runsKubernetes: { (try? await access.node() != nil) ?? true }, time: effects.time, logger: logger)
     }
 
     /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent and the host has handed over.
@@ -168,6 +169,7 @@ struct AgentServices: Sendable {
             PivotImporter(
                 registration: registration, configuration: configuration, hub: hub, machine: link, access: access,
                 logger: logger),
+            JoinPreparer(registration: registration, executor: executor, machine: link),
             Service("restore", preparer.run),
             RestoreDrillController(
                 namespace: registration.namespace, configuration: configuration, effects: effects,
@@ -242,12 +244,20 @@ struct AgentServices: Sendable {
     private var contentComponents: [any Component] {
         let site = SiteContentReader(link: link, access: access)
         let preloaded = PreloadedContent(dataDirectory: configuration.dataDirectory, files: effects.files)
-        let keeper = ContentController(
+        var keeper = ContentController(
             cache: cache, plan: { try await site.plan() },
             reported: { [link] in await link.machine?.content?.revisions ?? [] },
             report: { [link] in await link.record($0) },
-            keepsAll: { [link] in try await preloaded.isKept(hasJoined: await link.machine?.hasBootstrapped == true) },
+            keepsAll: { [link, directory] in
+                let hasJoined = await link.machine?.hasBootstrapped == true
+                // What `JoinPreparer` has fetched is in no plan until the host has its task.
+                if !hasJoined, await !directory.servers().isEmpty { return true }
+                return try await preloaded.isKept(hasJoined: hasJoined)
+            },
             time: effects.time, logger: logger)
+        keeper.planInputs = { [link] in
+            [Input(link.observed) { $0?.apiServer }, Input(link.observed) { $0?.hasBootstrapped }]
+        }
         let servers = ContentServers(
             address: configuration.address, registration: registration, cache: cache, site: site, access: access,
             effects: effects, logger: logger, reachability: { [hub] in hub.session.value.reachability })

@@ -84,7 +84,8 @@ public struct ActionExecutor: Sendable {
             case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
             case .downloadKubernetes(let reference, let digest, let previous):
                 try await images.download(reference, digest: digest, kind: .kubernetes, progress: progress)
-                try await kubernetes.add(digest, keeping: previous)
+                // This waits for an import that `JoinPreparer` has started.
+                try await exclusively { try await kubernetes.add(digest, keeping: previous) }
             case .prepareKubernetes(let digest, let version): try await prepareKubernetes(digest, version: version)
             case .selectKubernetes(let digest, let slot): try await kubernetes.select(digest, for: slot)
             case .agent(let operation): try await agents.perform(operation, progress: progress)

@@ -35,7 +35,7 @@ struct ImageDownloader: Sendable {
                     "the hub has no image \(digest); push it to its registry (docs/how-to/build-an-os-image.md)")
             }
             let bytes = ImageBytes(blob: digest, size: size, in: Self.repository, of: cache.registry)
-            try await BackgroundPriority.run { try await cache.images.verify(bytes, as: kind) }
+            try await cache.transfer { try await cache.images.verify(bytes, as: kind) }
         } catch let error as StatusError {
             let kinds: [StatusError.Reason: HostFailure.Kind] = [
                 .badRequest: .digestMismatch, .notAcceptable: .invalid,
@@ -48,7 +48,7 @@ struct ImageDownloader: Sendable {
     private func fetch(_ digest: Digest, progress: @escaping @Sendable (Int) async -> Void) async throws -> Bool {
         let item = ContentItem.blob(digest, .systems)
         if try await cache.contains(item) {
-            if try await BackgroundPriority.run({ try await isIntact(digest) }) { return true }
+            if try await cache.transfer({ try await isIntact(digest) }) { return true }
             try await cache.registry.removeBlob(digest, in: Self.repository)
         }
         let fetch: @Sendable () async throws -> Bool = { try await cache.fetch(item) }

@@ -1,4 +1,5 @@
 import AgentRuntime
+import CorbelAPI
 import HostStateMachine
 import HubConnection
 import LocalHubs
@@ -13,6 +14,9 @@ struct HealthReporter: Component {
     let runtime: ComponentRuntime
     let localManagement: LocalManagement?
     let send: @Sendable (HostEvent) -> Void
+
+    /// The time for which a host has to be healthy starts with the first check of its validation.
+    var inputs: [Input] { [Input(link.observed) { $0?.taskStatus?.phase == .validating }] }
 
     func reconcile() async {
         var observation = await reader.read()

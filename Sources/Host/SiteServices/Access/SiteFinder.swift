@@ -22,6 +22,7 @@ public struct SiteFinder: Component {
     let logger: Logger
 
     public var interval: Duration? = Self.searchInterval
+    public var inputs: [Input] { interval == Self.searchInterval ? [hub.session.changesAtHub] : [] }
 
     public init(
         registration: HostRegistrationRecord, hub: HubLink, directory: SiteDirectory, access: SiteAccess,

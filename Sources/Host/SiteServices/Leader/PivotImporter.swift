@@ -46,6 +46,7 @@ public struct PivotImporter: Component {
     }
 
     public var interval: Duration? { .seconds(last?.awaitsSite == true ? 2 : 5) }
+    public var inputs: [Input] { [hub.session.changesAtHub] }
 
     public mutating func reconcile() async throws {
         let current = hub.session.value.cache.resyncs
@@ -58,7 +59,8 @@ public struct PivotImporter: Component {
         if Self.isAttempt(polls) {
             var written = written
             do {
-                while try await step(&written) {}
+                var isFirst = true
+                while try await step(&written, definesKinds: isFirst) { isFirst = false }
                 failure = nil
             } catch {
                 failure = error
@@ -90,9 +92,11 @@ public struct PivotImporter: Component {
 
     /// Runs one step. Returns whether another may follow at once.
     ///
-    /// - Parameter written: The mutations that were written last. If the same ones are due again, they had no effect,
-    ///   and an immediate retry would not help.
-    private func step(_ written: inout [Mutation]) async throws -> Bool {
+    /// - Parameters:
+    ///   - written: The mutations that were written last. If the same ones are due again, they had no effect, and an
+    ///     immediate retry would not help.
+    ///   - definesKinds: Whether to check the site's CustomResourceDefinitions, which takes longer than the rest.
+    private func step(_ written: inout [Mutation], definesKinds: Bool) async throws -> Bool {
         guard let site = try await access.administrator(),
             let cluster = try await clusterName(), let sealed = try await fetch(cluster)
         else { return false }
@@ -100,7 +104,7 @@ public struct PivotImporter: Component {
         try check(bundle, of: cluster)
         let edgeCluster = EdgeCluster(json: sealed["cluster"] ?? [:])
         await machine.hold(PivotStatus(of: edgeCluster)?.isUnderWay ?? false)
-        try await SiteKinds(site: site, logger: logger).define()
+        if definesKinds { try await SiteKinds(site: site, logger: logger).define() }
         let held = try await snapshot(of: site, namespace: edgeCluster.namespace)
         guard let pivot = PivotImport(bundle: bundle, cluster: edgeCluster, site: held) else { return false }
         let epoch = sealed["bundle", "epoch"] ?? 0

@@ -1,3 +1,4 @@
+public import AgentRuntime
 public import CorbelAPI
 public import Effects
 public import HostStateMachine
@@ -10,10 +11,10 @@ public actor MachineLink {
     /// The owners that may have the host's HostMachine, the authoritative one first.
     public typealias Owners = @Sendable () async -> [(name: String, client: any ResourceClient)]
 
-    /// The time between two consecutive reads.
+    /// The least time between two reads.
     private static let interval = Duration.seconds(1)
-    /// The time between two reads while no owner has a machine for the host.
-    private static let idleInterval = Duration.seconds(5)
+    /// How long the owners are watched for a new machine, before they are searched again.
+    private static let idleInterval = Duration.seconds(4)
     /// How long a watch may go without events before the owners are searched again.
     private static let watchTimeout = Duration.seconds(15)
 
@@ -28,9 +29,15 @@ public actor MachineLink {
     private let changeContinuation: AsyncStream<Void>.Continuation
 
     /// The machine as it was last read; `nil` until an owner has it.
-    public private(set) var machine: HostMachine?
+    public private(set) var machine: HostMachine? {
+        didSet { observed.change { [machine] in $0 = machine } }
+    }
+    /// The same machine, as the input of components.
+    public nonisolated let observed = Observed<HostMachine?>(nil)
     /// The name of the machine in each owner that it was found in.
     private var names: [String: String] = [:]
+    /// The resource version at which each owner had no machine for the host, in the current search.
+    private var searched: [String: String] = [:]
     private var client: (any ResourceClient)?
     /// The name of the owner that `client` belongs to.
     private var ownerName = ""
@@ -97,7 +104,9 @@ public actor MachineLink {
     public func watch(_ changed: @escaping @Sendable (HostSpec) async -> Void) async throws {
         while true {
             var found: (client: any ResourceClient, options: ListOptions)?
-            for owner in await owners() where found == nil {
+            let all = await owners()
+            searched = [:]
+            for owner in all where found == nil {
                 do {
                     if let options = try await refresh(from: owner, changed) { found = (owner.client, options) }
                 } catch let error as StatusError {
@@ -106,8 +115,12 @@ public actor MachineLink {
                         metadata: ["owner": "\(owner.name)", "error": "\(error.message)"])
                 }
             }
-            if let found { await waitForChange(of: found.options, in: found.client) }
-            try await time.sleep(for: found == nil ? Self.idleInterval : Self.interval)
+            try await time.sleep(for: Self.interval)
+            if let found {
+                await waitForChange(of: found.options, in: found.client)
+            } else {
+                try await waitForMachine(in: all)
+            }
         }
     }
 
@@ -140,6 +153,7 @@ public actor MachineLink {
             let found = list.items.map(HostMachine.init(_:)).first { $0.hostName == hostName }
             names[owner.name] = found?.name
             if let found { return (found, list.resourceVersion) }
+            searched[owner.name] = list.resourceVersion
         }
         return nil
     }
@@ -148,6 +162,26 @@ public actor MachineLink {
         var options = ListOptions(namespace: namespace)
         options.fieldSelector = "metadata.name=\(machine)"
         return options
+    }
+
+    /// Returns when an owner may have created the host's machine, or when it is time to look for other owners.
+    private func waitForMachine(in owners: [(name: String, client: any ResourceClient)]) async throws {
+        var waits: [(@Sendable () async throws -> Void)?] = [{ [time] in try await time.sleep(for: Self.idleInterval) }]
+        for (name, client) in owners {
+            guard let version = searched[name] else { continue }
+            waits.append { [namespace, hostName] in
+                var options = ListOptions(namespace: namespace)
+                options.resourceVersion = version
+                do {
+                    for try await case .added(let added) in try await client.watch(HostMachine.groupKind, options)
+                    where HostMachine(added).hostName == hostName { return }
+                } catch {
+                    // A failing owner is not read more often than an idle one.
+                    await Signal().wait()
+                }
+            }
+        }
+        try await runTogether(waits)
     }
 
     /// Returns when the machine has changed in the owner, when the watch ends, or when it is time to check whether

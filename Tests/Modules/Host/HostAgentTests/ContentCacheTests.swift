@@ -15,6 +15,17 @@ import Testing
 struct ContentCacheTests {
     private static let name = "quay.io/shop/till:1"
 
+    @Test("A host learns whether its site has an image, and makes nobody fetch it")
+    func findsImageAtSite() async throws {
+        try await ContentSite.with { site in
+            let image = try await site.hub.add("image").digest
+            #expect(try await !site["w"].siteHasImage(image))
+            #expect(site.hub.sent.isEmpty)
+            #expect(try await site["a"].fetch(.blob(image, .systems)))
+            #expect(try await site["w"].siteHasImage(image))
+        }
+    }
+
     @Test("Hosts that need an image at the same time get each blob of their platform from the hub once")
     func fetchesOnce() async throws {
         try await ContentSite.with { site in

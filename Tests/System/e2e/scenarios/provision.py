@@ -13,6 +13,8 @@ from ..scenario import Scenario
 
 def run(test: Scenario):
     hosts = test.provision()
+    early = [host for host in hosts if "imported the images of Kubernetes before the join" in host.journal()]
+    test.check("the last host has imported its images before its turn", hosts[-1] in early, early)
     checks.expect_spread(test)
     check_cluster(test, hosts)
 
