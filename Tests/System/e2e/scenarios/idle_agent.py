@@ -8,7 +8,8 @@ from ..scenario import Scenario
 from .local_ui import agent
 
 ON_REQUEST = IS_SMALL = True
-LIMIT_MB = 30
+# Of anonymous memory. The rest is code and constants, which the kernel drops when it needs the room.
+LIMIT_MB = 15
 # After a minute, the agent releases the pages that only its start needs. Its periodic work then maps some again.
 SETTLING_SECONDS = 150
 
@@ -25,7 +26,7 @@ def run(test: Scenario):
     status = host.run("cat", f"/proc/{agent(host)}/status")
     resident, anonymous = (int(re.search(rf"{key}:\s+(\d+)", status)[1]) / 1024 for key in ["VmRSS", "RssAnon"])
     test.check(
-        f"the idle agent uses at most {LIMIT_MB} MB",
-        resident <= LIMIT_MB,
-        f"{resident:.1f} MB, of which {anonymous:.1f} MB are anonymous",
+        f"the idle agent uses at most {LIMIT_MB} MB of anonymous memory",
+        anonymous <= LIMIT_MB,
+        f"{anonymous:.1f} MB anonymous, {resident:.1f} MB resident",
     )
