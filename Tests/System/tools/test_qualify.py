@@ -85,7 +85,7 @@ class RunnerTests(unittest.TestCase):
 
 class ReportTests(unittest.TestCase):
     RESULTS = [
-        Result("test", "passed", "abc", "2026-01-02 03:04", 90),
+        Result("test", "passed", "abc", "2026-01-02 03:04", 90, seed="17"),
         Result("e2e/a", "flaky", "def", "2026-01-01 00:00", 6),
         Result("e2e/b", "failed", "abc", "2026-01-02 03:05", 60, "\x1b[31m<"),
         Result("stack", "not run", detail="why"),

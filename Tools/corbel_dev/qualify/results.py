@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 PASSED, FLAKY, FAILED, NOT_RUN = OUTCOMES = "passed", "flaky", "failed", "not run"
 START, END = "<!-- `make qualify` writes this table. -->\n", "<!-- End of the table. -->\n"
-ROW = re.compile(r"\| `(\S+)` \| \**(passed|flaky|failed)\** \| (\w+) \| (.+) \| ([\d.]+) \|")
+ROW = re.compile(r"\| `(\S+)` \| \**(passed|flaky|failed)\**(?: with `SEED=(\d+)`)? \| (\w+) \| (.+) \| ([\d.]+) \|")
 # The estimate for a suite that has never run, in seconds.
 USUAL_DURATION = 360
 
@@ -24,6 +24,8 @@ class Result:
     seconds: float = 0
     #: Why the suite has not run, or the end of the log of its last failed attempt.
     detail: str = ""
+    #: The seed of the suite's random choices, if it has printed one.
+    seed: str = ""
 
     @property
     def is_success(self) -> bool:
@@ -52,7 +54,10 @@ def estimates(suites: list[str], results: list[Result]) -> dict[str, float]:
 
 def read_table(page: str) -> list[Result]:
     """Returns the results of the suites that have run, from the text of docs/STATUS.md."""
-    return [Result(*row[:4], seconds=float(row[4]) * 60) for row in ROW.findall(page)]
+    return [
+        Result(suite, outcome, commit, date, float(minutes) * 60, seed=seed)
+        for suite, outcome, seed, commit, date, minutes in ROW.findall(page)
+    ]
 
 
 def write_table(page: str, results: list[Result]) -> str:
@@ -63,6 +68,7 @@ def write_table(page: str, results: list[Result]) -> str:
             lines.append(f"| `{result.suite}` | not run: {result.detail} | | | |")
         else:
             outcome = result.outcome if result.outcome == PASSED else f"**{result.outcome}**"
+            outcome += f" with `SEED={result.seed}`" if result.seed else ""
             lines.append(
                 f"| `{result.suite}` | {outcome} | {result.commit} | {result.date} | {result.seconds / 60:.1f} |"
             )

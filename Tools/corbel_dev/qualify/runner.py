@@ -1,6 +1,7 @@
 """Runs suites, side by side as far as the processor allows, and shows their progress."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -21,7 +22,7 @@ PROGRESS_INTERVAL = 60
 # With these, a suite would pass without having run in full.
 CALLER_VARIABLES = """
     API_GAP BINARY DISTRIBUTION IMAGE KUBERNETES MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MINORS ONLY POWER_CUT_BOOTS
-    CORBEL_ETCD FOR MINUTES PROVIDERS QUICK RECIPES REQUESTS SEED
+    COLD CORBEL_ETCD FOR MINUTES PROVIDERS QUICK RECIPES REQUESTS SCENARIO SEED
 """.split()
 
 
@@ -46,6 +47,11 @@ class Attempt:
     @property
     def seconds(self) -> float:
         return time.monotonic() - self._start
+
+    @property
+    def seed(self) -> str:
+        found = re.search(r"\bSEED=(\d+)", self.log.read_text(errors="replace"))
+        return found[1] if found else ""
 
     def tail(self, lines: int) -> str:
         return run("tail", f"--lines={lines}", self.log).rstrip()
@@ -147,7 +153,7 @@ class Runner:
         else:
             outcome, detail = PASSED, ""
         date = time.strftime("%Y-%m-%d %H:%M", time.gmtime())
-        self._results[name] = Result(name, outcome, self._commit, date, attempt.seconds, detail)
+        self._results[name] = Result(name, outcome, self._commit, date, attempt.seconds, detail, attempt.seed)
         self._results[name].save(self._directory)
         self._running.remove(attempt)
         message = f"{name} {'passed, but is flaky,' if outcome == FLAKY else outcome} in {_duration(attempt.seconds)}"
