@@ -32,54 +32,46 @@ help:
 install-%:
 	@Tools/install $*
 
-# With QUICK_BUILD=1, the debug build has no debug information and hardly an index, and the dependencies are compiled
-# like Corbel's own modules (docs/decisions/whole-module-builds.md). A change of this setting builds everything again.
-WHOLE_MODULES := -whole-module-optimization -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo
-ifdef QUICK_BUILD
-DEBUG_OPTIONS := -debug-info-format none --disable-index-store $(WHOLE_MODULES:%=-Xswiftc %)
-export TEST_INDEX := $(CURDIR)/.build/$(shell uname -m)-unknown-linux-gnu/debug/index/store
-endif
-
 # CORBEL and CORBEL_AGENT name programs to use instead of the debug build.
-debug-corbel: $(if $(CORBEL),,install-build)
-	$(if $(CORBEL),,swift build $(DEBUG_OPTIONS) --product corbel)
+debug-corbel: $(if $(CORBEL),,debug-build)
+debug-programs: $(if $(and $(CORBEL),$(CORBEL_AGENT)),,debug-build)
 
-debug-programs: debug-corbel $(if $(CORBEL_AGENT),,install-build)
-	$(if $(CORBEL_AGENT),,swift build $(DEBUG_OPTIONS) --product corbel-agent)
+debug-build: install-build
+	Tools/build programs
 
-debug-tests: install-test
-	swift build $(DEBUG_OPTIONS) --build-tests
+# Debian's packages come first, since an upgrade of the C library's headers would start the build again.
+build_with_downloads = Tools/install test & Tools/build $(1) || { wait; exit 1; }; wait $$!
+SWIFT_TESTS := .build/debug/corbelPackageTests.xctest --testing-library swift-testing
+
+debug-tests: install-build install-test_packages
+	$(call build_with_downloads,tests)
+
+only-tests: install-build install-test_packages
+	$(call build_with_downloads,only '$(ONLY)')
 
 ##@ Start here
 
-demo: install-lab debug-programs ## a hub and three hosts with real Kubernetes; DIRECTORY=DIR keeps its files there
-	@$(AS_ROOT) Tools/python -m corbel_dev.demo --directory '$(or $(DIRECTORY),corbel-demo)'
+demo: INSTALLED = $(shell Tools/installed-release)
+demo: export CORBEL ?= $(INSTALLED:%=%/corbel)
+demo: export CORBEL_AGENT ?= $(INSTALLED:%=%/corbel-agent)
+demo: ## a hub and three hosts with real Kubernetes; DIRECTORY=DIR keeps its files there
+	@Tools/install demo
+	@$(AS_ROOT) CALLER_UID=$$(id -u) Tools/python -m corbel_dev.demo --directory '$(or $(DIRECTORY),corbel-demo)'
 
-# The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|FleetRollouts|Reports|Alerts|HTML|Digests|Architecture|Fuzz|NetworkInstall)Tests\.|^CLITests\.(Reference|CommandPath)Tests
-# Stores, the API server and its transport load this process heavily; programs started next to them would time out.
-SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
-# Simulated worlds are pure, too, but take longer.
-WORLD_TESTS := ^SimulatorTests\.
-SCRIPT_TEST := scriptNeedsItsFaults
+test: $(if $(ONLY),only-tests,debug-tests) ## everything that needs no cluster and no browser; ONLY=MODULE tests one module
+	@Tools/test $(if $(ONLY),only)
 
-# Runs a group of tests, and repeats its failures last: thousands of lines of other tests follow a failure.
-swift_test = swift test --skip-build $(1) 2>&1 | tee .build/test.log || { grep -A 3 '^✘.*recorded an issue' .build/test.log; exit 1; }
+# The linters use the cores that the build leaves idle.
+check: install-build install-lint ## formatting, linters, and the rules of the architecture
+	nice $(MAKE) lint & Tools/build only Architecture && Tools/test only || { wait; exit 1; }; wait $$!
 
-test: debug-tests ## everything that needs no cluster, no virtual machine and no browser
-	$(call swift_test,--filter '$(PURE_TESTS)')
-	$(call swift_test,--filter '$(WORLD_TESTS)' --skip $(SCRIPT_TEST))
-	$(call swift_test,--filter '$(SERVER_TESTS)')
-	$(call swift_test,--skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)')
-	$(MAKE) seeds
-	$(OFFLINE) $(PYTEST) Tests/System/fuzz/test_survival.py
-	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
-
-# The linter uses the cores that the build leaves idle.
-check: install-test ## formatting, layering and style rules
+lint:
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
-	nice -n 19 swift format lint --strict --recursive --parallel $(SWIFT_FILES) & \
-	swift test $(DEBUG_OPTIONS) --filter ArchitectureTests; wait $$!
+	.build/python/bin/ruff check
+	.build/python/bin/ruff format --check
+	git grep --untracked --line-number --extended-regexp '^#(!.*\b(ba)?sh$$| shellcheck)' | sed -n 's/:1:#.*//p' | \
+	    xargs .build/python/bin/shellcheck --severity=warning
+	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 
 workflows: install-workflows ## checks the workflows of GitHub Actions with actionlint
 	$(ACTIONLINT)
@@ -87,7 +79,7 @@ workflows: install-workflows ## checks the workflows of GitHub Actions with acti
 docs: install-docs ## the documentation as a site in .build/site, which a hub serves; fails for a broken link
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) NO_MKDOCS_2_WARNING=1 Tools/python -m mkdocs build
 
-qualify: install-roots ## every suite on one commit, with a report; takes ONLY=NAMES and SHARD=i/n
+qualify: $(if $(COLD),clean) install-roots ## every suite on one commit, with a report; takes ONLY=NAMES, SHARD=i/n and COLD=1
 	@Tools/python -m corbel_dev.qualify --only '$(ONLY)' --shard '$(or $(SHARD),1/1)' $(OPTIONS)
 
 ##@ Longer suites; ONLY=WORD selects tests of those that use pytest
@@ -119,8 +111,7 @@ previous-programs: $(if $(PREVIOUS),,install-build)
 
 # What every scenario downloads. It needs none of Corbel's programs, and so can run beside their build.
 lab-cache: install-lab
-	@$(AS_ROOT) Tools/python -c 'from corbel_dev.lab import containers, distribution, roots; \
-	    roots.root("lab"); containers.archives(distribution.version())'
+	@$(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; systems.download(print)'
 
 # One version of each supported minor that conda-forge has.
 MINORS ?= 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3
@@ -146,8 +137,7 @@ vm-test: install-machines debug-programs ## hosts as virtual machines: installs,
 	$(AS_ROOT) $(PYTEST) --verbose Tests/System/machines -k '$(ONLY)'
 
 conformance: install-conformance debug-corbel ## stock clients against the hub, and a comparison with kube-apiserver
-	KUBECTL_1_20=$(PROGRAMS)/kubernetes-client/usr/bin/kubectl PROMTOOL=$(PROGRAMS)/prometheus/usr/bin/promtool \
-	    GLEWLWYD=$(PROGRAMS)/glewlwyd \
+	PROMTOOL=$(PROGRAMS)/prometheus/usr/bin/promtool GLEWLWYD=$(PROGRAMS)/glewlwyd \
 	    $(PYTEST) Tests/System/conformance -k '$(ONLY)'
 
 PROVIDERS ?= Libvirt VSphere AWS GCP Webhook
@@ -156,10 +146,10 @@ PROVIDERS ?= Libvirt VSphere AWS GCP Webhook
 provider-test: install-providers debug-tests ## the providers against libvirt and simulators; PROVIDERS=AWS selects
 	$(AS_ROOT) CORBEL_PROVIDERS='$(PROVIDERS)' unshare --net --pid --mount-proc --kill-child \
 	    sh -ec 'ip link set lo up; "$$@"; exit' sh \
-	    .build/debug/corbelPackageTests.xctest --testing-library swift-testing --filter ProviderContractTests
+	    $(SWIFT_TESTS) --filter ProviderContractTests
 
 store-test-long: debug-tests ## kills a hub two hundred times in the middle of writes
-	CORBEL_KILLS=200 swift test --skip-build --filter '^ServeTests\.KillTests/writes'
+	CORBEL_KILLS=200 $(SWIFT_TESTS) --filter '^ServeTests\.KillTests/writes'
 
 BUILD_IMAGE := $(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; print(systems.system("2.0.0", recipe="debian-12").image)'
 
@@ -182,6 +172,9 @@ fuzz-parsers: install-test ## each parser under libFuzzer, FOR=300 seconds; ONLY
 
 fuzz-hub: install-test debug-corbel ## REQUESTS=100000 mutated requests to a hub; SEED=N repeats a run
 	$(OFFLINE) $(PYTEST) --capture=no Tests/System/fuzz/test_hub_api.py
+
+fuzz-short: install-test debug-corbel
+	REQUESTS=1000 SEED=1 $(OFFLINE) $(PYTEST) --verbose Tests/System/fuzz
 
 ##@ Other projects' files
 
@@ -209,7 +202,7 @@ seeds: debug-corbel ## fixed seeds of each world, twice, since a seed must deter
 	$(SIMULATE) --seeds 1..20 --world services --twice
 
 script-test: debug-tests ## runs each script without its faults, and expects it to fail
-	$(call swift_test,--filter $(SCRIPT_TEST))
+	$(SWIFT_TESTS) --filter scriptNeedsItsFaults
 
 # The commit's sources determine the seeds, so a failure can be repeated.
 fresh-seeds: debug-corbel ## seeds that have not run before: SEEDS=200 of WORLD=one
@@ -223,17 +216,26 @@ sim: build ## simulates with the release build: FOR=10m, from the seed FIRST=1 o
 
 tools: install-test ## installs what `swift build` and `swift test` need
 
-format: ## formats the Swift sources in place
+coverage: install-test ## runs `make test` in a build of its own, and reports the lines that it reaches in each module
+	Tools/build coverage
+	rm -rf .build/coverage/profiles
+	CORBEL= LLVM_PROFILE_FILE=$(CURDIR)/.build/coverage/profiles/%m.profraw Tools/test .build/coverage
+	@Tools/python -m corbel_dev.coverage
+
+format: install-lint ## formats the Swift and Python sources in place
+	.build/python/bin/ruff check --select I --fix
+	.build/python/bin/ruff format
 	swift format format --in-place --recursive --parallel $(SWIFT_FILES)
 
 reference: debug-tests ## regenerates the API and CLI reference in docs/reference
-	UPDATE_REFERENCE=1 swift test --skip-build --filter '^CLITests\.ReferenceTests'
+	UPDATE_REFERENCE=1 $(SWIFT_TESTS) --filter '^CLITests\.ReferenceTests'
 
-api-schema: debug-tests ## records compatible changes of the kinds in Tests/Architecture/schema.tsv, which `make check` compares
-	UPDATE_API_SCHEMA=1 swift test --skip-build --filter '^ArchitectureTests\.APICompatibilityTests'
+api-schema: install-build ## records compatible changes of the kinds in Tests/Architecture/schema.tsv, which `make check` compares
+	Tools/build only Architecture
+	UPDATE_API_SCHEMA=1 Tools/test only
 
 golden: debug-tests ## regenerates the configuration that each distribution gives its hosts, in Tests/Modules/Host/Golden
-	UPDATE_GOLDEN=1 swift test --skip-build --filter '^DistributionsTests\.ContractTests'
+	UPDATE_GOLDEN=1 $(SWIFT_TESTS) --filter '^DistributionsTests\.ContractTests'
 
 kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, after a change of the tests' Kubernetes
 	Tools/python -m corbel_dev.kubernetes_schemas
@@ -241,10 +243,8 @@ kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, a
 root: install-roots ## prints a root tree of RECIPE=debian-12 for `corbel image build --from`, without a container engine
 	@$(AS_ROOT) Tools/python -m corbel_dev.lab.roots '$(or $(RECIPE),debian-12)'
 
-clean: ## removes what was built
-	swift package clean
-	rm -rf bin dist .build/qualify
-	[ ! -e .build/lab ] || $(SUDO) rm -rf .build/lab .build/e2e .build/machines corbel-demo
+clean: ## removes all that was built or downloaded
+	$(if $(wildcard .build/lab corbel-demo),$(SUDO)) rm -rf --one-file-system .build bin dist corbel-demo
 
 ##@ Releases
 

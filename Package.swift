@@ -1,23 +1,30 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The settings of every target: imports that are part of a file's interface are marked as such, existential types are
-// written with `any`, and warnings are errors.
+// `Tools/build` sets these variables, and gives each kind of build a folder of its own.
+let testedModule = Context.environment["CORBEL_ONLY"]
+let measuresCoverage = Context.environment["CORBEL_COVERAGE"] != nil
+
+// Warnings are errors only up to the compiler of `.swift-version`. A later one may have new warnings.
+#if compiler(<6.3.2)
+    let warningLevel = WarningLevel.error
+#else
+    let warningLevel = WarningLevel.warning
+#endif
+
+// The settings of every target: imports that are part of a file's interface are marked as such, and existential types
+// are written with `any`.
 let settings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
-    .treatAllWarnings(as: .error),
-    // One compiler process for each module takes 40 % less time; see `docs/decisions/whole-module-builds.md`.
-    .unsafeFlags(
-        ["-whole-module-optimization", "-no-emit-module-separately-wmo", "-num-threads", "2", "-disable-batch-mode"],
-        .when(configuration: .debug)),
+    .treatAllWarnings(as: warningLevel),
 ]
 
 // Tests and the simulator run the deciding code thousands of times. Optimised in debug builds too, it takes a tenth
 // of the time (see `docs/decisions/optimised-core.md`).
-let optimised = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+let optimised = settings + (testedModule == nil ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
 
 // A target is declared by its folder, such as "Core/PKI". In `Sources`, the first part of the folder is the layer.
 func name(of folder: String) -> String { String(folder.split(separator: "/").last ?? "") }
@@ -38,7 +45,8 @@ func program(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
 
 // SwiftPM looks for tests in the index, so the tests need one even in a build that has no other.
 let testIndex: [SwiftSetting] =
-    Context.environment["TEST_INDEX"].map { [.unsafeFlags(["-index-store-path", $0])] } ?? []
+    Context.environment["TEST_INDEX"].map { [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules"])] }
+    ?? []
 
 func tests(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(
@@ -103,6 +111,18 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-extras.git", exact: "1.35.2"),
         .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+
+        // What the packages above depend on. Without these pins, two builds of one commit could differ.
+        .package(url: "https://github.com/apple/swift-algorithms.git", exact: "1.2.1"),
+        .package(url: "https://github.com/apple/swift-async-algorithms.git", exact: "1.1.4"),
+        .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-configuration.git", exact: "1.4.0"),
+        .package(url: "https://github.com/apple/swift-distributed-tracing.git", exact: "1.7.3"),
+        .package(url: "https://github.com/apple/swift-http-structured-headers.git", exact: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-metrics.git", exact: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio-transport-services.git", exact: "1.28.0"),
+        .package(url: "https://github.com/apple/swift-numerics.git", exact: "1.1.1"),
+        .package(url: "https://github.com/apple/swift-service-context.git", exact: "1.5.1"),
     ],
     targets: [
         module("Core/APICore", settings: optimised),
@@ -687,6 +707,41 @@ let package = Package(
             ]),
     ]
 )
+
+func directDependencies(of target: Target) -> [String] {
+    target.dependencies.compactMap {
+        switch $0 {
+        case .byNameItem(let name, _), .targetItem(let name, _): name
+        default: nil
+        }
+    }
+}
+
+// SwiftPM links all tests into one program, so `make test ONLY=MODULE` leaves the others out of the package. A module
+// without a test target of its own is tested by those that import it, or else by those that import one of its users.
+if let testedModule {
+    var selected = package.targets.filter { $0.isTest && $0.name == "\(testedModule)Tests" }
+    var users = [testedModule]
+    while selected.isEmpty, !users.isEmpty {
+        let next = package.targets.filter { directDependencies(of: $0).contains(where: users.contains) }
+        selected = next.filter(\.isTest)
+        users = next.map(\.name)
+    }
+    var needed: Set<String> = []
+    while let target = selected.popLast() {
+        guard needed.insert(target.name).inserted else { continue }
+        selected += package.targets.filter { directDependencies(of: target).contains($0.name) }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+}
+
+// Unlike `--enable-code-coverage`, this leaves the dependencies and the tests without counters.
+if measuresCoverage {
+    for target in package.targets where target.path?.hasPrefix("Sources") == true && target.type != .system {
+        target.swiftSettings?.append(.unsafeFlags(["-profile-generate", "-profile-coverage-mapping"]))
+        target.linkerSettings = [.unsafeFlags(["-profile-generate"])]
+    }
+}
 
 // `make fuzz-parsers` builds Corbel's modules with libFuzzer's coverage counters, in a directory of its own.
 if Context.environment["CORBEL_FUZZ"] != nil {

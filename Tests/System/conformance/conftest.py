@@ -1,18 +1,17 @@
 """Fixtures: one server for all tests, a namespace for each test, and two versions of kubectl."""
 
 import itertools
-import os
 import re
 import shutil
 
 import pytest
 from kubernetes import client, config
 
+from corbel_dev.lab import programs
+from corbel_dev.lab.cache import CACHE, cached
+
 from ..support import hub as serving
 from .kubectl import Kubectl
-
-#: The variable with the path of Debian's kubectl, which `make conformance` unpacks.
-OLD_KUBECTL = "KUBECTL_1_20"
 
 
 @pytest.fixture(scope="session")
@@ -42,9 +41,12 @@ def home(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def old_program():
-    path = os.environ.get(OLD_KUBECTL)
-    assert path, f"{OLD_KUBECTL} must be the path of Debian's kubectl; `make conformance` sets it"
-    return path
+    """kubectl 1.20, from Debian 12."""
+    root = cached(
+        CACHE / "programs/kubectl-1.20",
+        lambda root: programs.unpack_debian("bookworm", ["kubernetes-client"], root, dependencies=False),
+    )
+    return str(root / "usr/bin/kubectl")
 
 
 _numbers = itertools.count(1)

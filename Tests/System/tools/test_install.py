@@ -34,3 +34,10 @@ class InstallTests(unittest.TestCase):
         for target in ["demo", "test"]:
             with pytest.raises(LabError, match="runs Fedora, but"):
                 run("unshare", "--mount", "sh", "-ec", f"{other} {target}", cwd=PROJECT, timeout=60)
+
+
+@pytest.mark.parametrize(("system", "version", "warns"), [("debian", "13", False), ("ubuntu", "24.04", True)])
+def test_it_accepts_related_systems(tmp_path, system, version, warns):
+    (tmp_path / "release").write_text(f"ID={system} VERSION_ID={version}")
+    script = f"mount --bind {tmp_path}/release /etc/os-release; ANY_SYSTEM= Tools/install 2>&1"
+    assert ("warning" in run("unshare", "--mount", "sh", "-ec", script, cwd=PROJECT)) == warns
