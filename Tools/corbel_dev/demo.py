@@ -1,14 +1,20 @@
 """Starts a hub and three hosts on this machine, which become a Kubernetes cluster with a web application.
 
-`make demo` installs and builds what this needs, and then runs it; see docs/tutorial.md."""
+`make demo` installs the Debian packages that this needs, and then runs it; see docs/tutorial.md."""
 
 import argparse
 import json
+import math
 import os
+import pwd
+import re
 import secrets
 import shlex
+import subprocess
 import sys
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from .lab import network, programs, requirements, systems
@@ -16,16 +22,29 @@ from .lab.api import field, is_ready
 from .lab.checklist import Checklist, LiveLines
 from .lab.hub import CORBEL, documents
 from .lab.isolation import INTERRUPTED, isolated
-from .lab.lab import CLUSTER, FIRST_VERSION, Lab, claim_directory, control_plane, edge_cluster, first_wait, health
+from .lab.lab import (
+    CLUSTER,
+    FIRST_VERSION,
+    Lab,
+    claim_directory,
+    control_plane,
+    edge_cluster,
+    first_wait,
+    health,
+    wait_until,
+)
 from .lab.network import PortForward
-from .lab.shell import LabError, run
+from .lab.shell import PROJECT, LabError, run
 from .lab.traffic import PROMETHEUS_PORT, WEB_PORT, Traffic, fetch
 
+# Who has called `make demo`. That user owns the build, the browser and the kubeconfigs.
+USER = pwd.getpwuid(int(os.environ.get("CALLER_UID") or os.getuid()))
 HOSTS = 3
 NEXT_VERSION = "1.1.0"
 LOCAL_UI_PORT, TECHNICIAN = 5080, "ada"
-# How long a step may take. Two cores need less than a tenth of it.
-STEP_SECONDS = 1200
+# How long the hosts may make no progress.
+STALL_SECONDS = 1200
+BUILD_LOG = "build.log"
 
 
 class Demo:
@@ -37,29 +56,35 @@ class Demo:
         self.prometheus_port = PortForward(9090)
         self.local_ui_port = PortForward(LOCAL_UI_PORT)
         self.password = secrets.token_urlsafe(9)
+        self.needs_build = not (os.environ.get("CORBEL") and os.environ.get("CORBEL_AGENT"))
         self.checklist = Checklist(
             [
-                f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
-                f"Build the OS images {FIRST_VERSION} and {NEXT_VERSION}",
+                "Build Corbel" if self.needs_build else f"Use the programs in {CORBEL.parent}",
+                "Download Kubernetes and Debian",
                 "Start the hub",
+                "Build the hosts' images",
                 f"Boot and register {HOSTS} hosts",
                 "Create the cluster on the first host",
                 "Join the other hosts",
                 "Start nginx and Prometheus",
             ]
         )
+        self._console = ""
+        self._browser = start_browser()
 
     def build(self):
+        """Builds the programs, and downloads everything else meanwhile."""
+        items = [""]
+        downloads = ThreadPoolExecutor(1)
+        result = downloads.submit(systems.download, items.append)
         with self.checklist.step():
-            programs.kubernetes(programs.KUBERNETES)
-            programs.etcd()
-            programs.coredns()
-            programs.helm()
+            if self.needs_build:
+                compile_programs(self.directory / BUILD_LOG, self.checklist.show)
         with self.checklist.step():
-            self.checklist.show("this takes a few minutes the first time")
-            systems.kubernetes()
-            systems.system(FIRST_VERSION)
-            systems.system(NEXT_VERSION)
+            wait_until(lambda: (result.done(), items[-1]), math.inf, self.checklist.show)
+            result.result()
+        # The lab forks.
+        downloads.shutdown()
 
     def run(self, groups: list[Path]) -> int:
         """Runs in the lab's namespaces until it is interrupted."""
@@ -72,7 +97,7 @@ class Demo:
             with Traffic(lab.site) as traffic:
                 self._forward_ports(lab, traffic)
                 self._write_files(lab)
-                print(self._next_steps(lab), flush=True)
+                print(self._next_steps(), flush=True)
                 try:
                     show_status(lab, traffic)
                 finally:
@@ -80,15 +105,28 @@ class Demo:
 
     def _provision(self, lab: Lab):
         def wait(observe):
-            holds, seen = lab.wait_until(observe, STEP_SECONDS, self.checklist.show)
+            holds, seen = lab.wait_until(observe, STALL_SECONDS, self.checklist.show, since_progress=True)
             if not holds:
-                raise LabError(f"the step did not finish within {STEP_SECONDS // 60} minutes: {seen}")
+                raise LabError(f"the hosts have made no progress for {STALL_SECONDS // 60} minutes: {seen}")
+
+        def registered():
+            missing = sorted(lab.hosts.keys() - lab.registered_hosts())
+            return not missing, f"waiting for {', '.join(missing)}"
 
         with self.checklist.step():
-            lab.start_hub()
+            lab.hub.start()
+        self._open_console(lab)
+        with self.checklist.step():
+            self.checklist.show(f"Kubernetes {programs.KUBERNETES}")
+            systems.kubernetes()
+            for version in [FIRST_VERSION, NEXT_VERSION]:
+                self.checklist.show(f"OS image {version}")
+                systems.system(version)
+            self.checklist.show("pushing the images to the hub")
+            lab.fill_hub()
         with self.checklist.step():
             hosts = [lab.add_host() for _ in range(HOSTS)]
-            wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
+            wait(registered)
         with self.checklist.step():
             lab.hub.apply(self._user_data(), edge_cluster([control_plane(hosts)], userDataFrom={"name": "technician"}))
             wait(lambda: (field(cluster := lab.cluster(), "status", "owner") == "Site", first_wait(cluster)))
@@ -97,7 +135,19 @@ class Demo:
             wait(lambda: (sum(map(is_ready, lab.nodes())) == HOSTS, first_wait(lab.cluster())))
         with self.checklist.step():
             wait(lambda: (health(cluster := lab.cluster()) == "Green", health(cluster)))
-            wait(lambda: (all(fetch(host.address) for host in hosts), ""))
+            wait(lambda: (all(fetch(host.address) for host in hosts), "waiting for the web application"))
+
+    def _open_console(self, lab: Lab):
+        self.hub_port.start(lambda: [("127.0.0.1", self.hub_port.port)])
+        setup = json.loads(lab.hub.corbel("hub", "setup-code", "--data-dir", lab.hub.data, "--output", "json"))
+        address = self._forwarded(setup["address"])
+        self._console = f"{address} with the one-time code {setup['code']}"
+        self.checklist.note(
+            f"        Watch the next steps in the console. Your browser will warn of its certificate.\n"
+            f"        {self._console}"
+        )
+        if self._browser:
+            print(address, file=self._browser.stdin, flush=True)
 
     def _user_data(self) -> dict:
         """Returns a Secret with a user who can sign in to the local UI of each host."""
@@ -112,7 +162,6 @@ class Demo:
 
     def _forward_ports(self, lab: Lab, traffic: Traffic):
         self.local_ui_port.start(lambda: [(lab.hosts["host-1"].address, LOCAL_UI_PORT)])
-        self.hub_port.start(lambda: [("127.0.0.1", self.hub_port.port)])
         self.api_port.start(lambda: [(network.VIRTUAL_IP, network.API_PORT)])
         self.web_port.start(lambda: [(address, WEB_PORT) for address in traffic.nodes.values()])
         self.prometheus_port.start(lambda: [(address, PROMETHEUS_PORT) for address in traffic.nodes.values()])
@@ -123,7 +172,7 @@ class Demo:
         return text.replace(f"{network.VIRTUAL_IP}:{network.API_PORT}", f"127.0.0.1:{self.api_port.port}")
 
     def _write_files(self, lab: Lab):
-        """Writes what the user needs in another terminal. The files belong to the user who has called sudo."""
+        """Writes what the user needs in another terminal."""
         hub, site = self.directory / "hub.kubeconfig", self.directory / f"{CLUSTER}.kubeconfig"
         path = f"{CORBEL.parent}:{programs.kubernetes(programs.KUBERNETES)}"
         files = {
@@ -139,18 +188,18 @@ class Demo:
         for file, text in files.items():
             file.touch(mode=0o600)
             file.write_text(text)
-            os.chown(file, int(os.environ.get("SUDO_UID", 0)), int(os.environ.get("SUDO_GID", 0)))
+            os.chown(file, USER.pw_uid, USER.pw_gid)
 
-    def _next_steps(self, lab: Lab) -> str:
-        setup = json.loads(lab.hub.corbel("hub", "setup-code", "--data-dir", lab.hub.data, "--output", "json"))
+    def _next_steps(self) -> str:
+        login = f"as {TECHNICIAN} with the password {self.password}"
         directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
         return f"""
 The cluster {CLUSTER} is green.
 
   Web application  http://127.0.0.1:{self.web_port.port}
   Prometheus       http://127.0.0.1:{self.prometheus_port.port}
-  Console          {self._forwarded(setup["address"])} with the one-time code {setup["code"]}
-  Local UI         https://127.0.0.1:{self.local_ui_port.port} of host-1, as {TECHNICIAN} with the password {self.password}
+  Console          {self._console}
+  Local UI         https://127.0.0.1:{self.local_ui_port.port} of host-1, {login}
 
 The hub and the hosts make their own certificates, so your browser will warn you.
 
@@ -171,13 +220,45 @@ Ctrl-C stops everything.
 """
 
 
+def start_as_user(*command, **options) -> subprocess.Popen:
+    if USER.pw_uid != os.getuid():
+        groups = os.getgrouplist(USER.pw_name, USER.pw_gid)
+        environment = os.environ | {"HOME": USER.pw_dir, "USER": USER.pw_name, "LOGNAME": USER.pw_name}
+        options |= {"user": USER.pw_uid, "group": USER.pw_gid, "extra_groups": groups, "env": environment}
+    return subprocess.Popen(command, text=True, errors="replace", **options)
+
+
+def start_browser() -> subprocess.Popen | None:
+    """Returns a process that opens the address on its standard input; None without a desktop.
+
+    It starts early, so that the browser runs outside the lab's namespaces."""
+    if not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
+        return None
+    script = 'read -r address && exec xdg-open "$address" > /dev/null 2>&1'
+    return start_as_user("sh", "-c", script, stdin=subprocess.PIPE, start_new_session=True)
+
+
+def compile_programs(log: Path, show: Callable[[str], None]):
+    """Builds the programs, and shows how far that has come. The compiler's output goes to `log`."""
+    show("fetching the Swift packages")
+    pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with start_as_user(PROJECT / "Tools/build", "programs", **pipes) as build, open(log, "w", buffering=1) as file:
+        for line in build.stdout:
+            file.write(line)
+            if found := re.match(r"\[(\d+)/(\d+)\] (Compiling|Linking) (\S+)", line):
+                show(f"{found[1]} of {found[2]} tasks, of which the last take longest: {found[3].lower()} {found[4]}")
+    if build.returncode != 0:
+        raise LabError(f"the build has failed. This is the end of {log}:\n{run('tail', '--lines=20', log)}")
+
+
 def show_status(lab: Lab, traffic: Traffic):
     """Keeps showing the hosts and the request counter. Without a terminal, it prints them when more than the number
     of successful requests has changed."""
     screen, last = LiveLines(), None
     while True:
         hosts = [
-            f"  {host.name}  slot {host.boots[-1].slot}  {'serving' if host.name in traffic.nodes else 'out of service'}"
+            f"  {host.name}  slot {host.boots[-1].slot}  "
+            + ("serving" if host.name in traffic.nodes else "out of service")
             for host in lab.hosts.values()
         ]
         counter = f"  Requests to the web application: {traffic.succeeded} succeeded, {len(traffic.failures)} failed"

@@ -1,13 +1,18 @@
-"""Progress as a short list that is redrawn in place. Without a terminal, each step is one line when it ends."""
+"""Progress as a numbered list that is redrawn in place, or without a terminal, as one line after another."""
 
 import shutil
 import sys
+import textwrap
 import threading
 import time
 from contextlib import contextmanager
 
 SPINNER = "⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏"
 GREEN, RED, DIM, PLAIN = "\x1b[32m", "\x1b[31m", "\x1b[2m", "\x1b[0m"
+DONE = "✓", GREEN
+FAILED = "✗", RED
+# Seconds between two lines about a running step, without a terminal.
+REPORT_INTERVAL = 30
 
 
 class LiveLines:
@@ -27,46 +32,52 @@ class LiveLines:
 
 class Checklist:
     def __init__(self, titles: list[str]):
-        self._pending = list(titles)
-        self._finished: list[str] = []
+        self._pending = [f"{number}/{len(titles)} {title}" for number, title in enumerate(titles, 1)]
+        self._width = max(map(len, self._pending))
         self._screen = LiveLines()
         self._detail = ""
 
     @contextmanager
     def step(self):
         """Shows the next step as running for as long as the block runs."""
-        title, start, stop = self._pending.pop(0), time.monotonic(), threading.Event()
+        title = self._pending.pop(0)
+        start = time.monotonic()
+        stop = threading.Event()
         self._detail = ""
 
         def animate():
-            while self._screen.is_terminal and not stop.wait(0.2):
+            while not stop.wait(0.2):
                 mark = SPINNER[int(time.monotonic() * 5) % len(SPINNER)]
-                self._draw([self._line(mark, title, start)])
+                # A line of its own, since what a host waits for is a whole sentence.
+                detail = textwrap.shorten(self._detail, max(shutil.get_terminal_size().columns - 9, 9), placeholder="…")
+                pending = [f"{DIM}  · {other}{PLAIN}" for other in self._pending]
+                self._screen.show([self._line(mark, title, start), f"        {detail}", *pending])
 
-        animation = threading.Thread(target=animate, daemon=True)
-        animation.start()
-        mark, color = "✗", RED
+        def report():
+            while not stop.wait(REPORT_INTERVAL):
+                self.note(f"{self._line('…', title, start)}  {self._detail}")
+
+        progress = threading.Thread(target=animate if self._screen.is_terminal else report, daemon=True)
+        progress.start()
+        mark, color = FAILED
         try:
             yield
-            mark, color, self._detail = "✓", GREEN, ""
+            mark, color = DONE
         finally:
             stop.set()
-            animation.join()
-            if self._screen.is_terminal:
-                self._finished.append(self._line(color + mark + PLAIN, title, start))
-                self._draw([])
-            else:
-                print(self._line(mark, title, start), file=sys.stderr, flush=True)
+            progress.join()
+            self.note(self._line(color + mark + PLAIN if self._screen.is_terminal else mark, title, start))
 
     def show(self, detail: object):
         """Says what the running step is waiting for."""
         self._detail = "".join(filter(str.isprintable, str(detail).partition("\n")[0]))
 
+    def note(self, text: str):
+        """Prints text that stays above the remaining steps."""
+        if self._screen.is_terminal:
+            self._screen.show([])
+        print(text, file=sys.stderr, flush=True)
+
     def _line(self, mark: str, title: str, start: float) -> str:
         minutes, seconds = divmod(int(time.monotonic() - start), 60)
-        room = shutil.get_terminal_size().columns - 56
-        detail = self._detail if len(self._detail) <= room else self._detail[: room - 1] + "…"
-        return f"  {mark} {title:43} {minutes}:{seconds:02}  {detail}".rstrip()
-
-    def _draw(self, running: list[str]):
-        self._screen.show(self._finished + running + [f"{DIM}  · {title}{PLAIN}" for title in self._pending])
+        return f"  {mark} {title:{self._width}}  {minutes:2}:{seconds:02}"

@@ -28,7 +28,9 @@ def follow(guide: str, directory: Path, run: Callable[[list[str]], str]) -> str:
         if title or language == "shell"
     ]
     assert script, f"{guide} has no steps"
-    (directory / "steps.sh").write_text("".join(script))
+    # The guides show the last release, and the starter has the version of the program.
+    version = run(["corbel", "version", "--client"]).split()[-1]
+    (directory / "steps.sh").write_text(re.sub(r"(?<=name: starter, version: )[^}]+", version, "".join(script)))
     output = run(["bash", "-euo", "pipefail", "steps.sh"])
     expected = "".join(text for language, title, text in steps if language == "text" and not title)
     for line in re.findall(r"^[\w.]+/\S+ [a-z ]+$", expected, re.MULTILINE):

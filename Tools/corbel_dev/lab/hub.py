@@ -9,7 +9,7 @@ from pathlib import Path
 from . import programs
 from .api import API
 from .network import HUB_ADDRESS
-from .shell import CORBEL, PROJECT, LabError, run
+from .shell import CORBEL, LabError, run
 from .systems import Image
 
 START_SECONDS = 60
@@ -48,7 +48,7 @@ class Hub:
                     "--allow-network",
                     f"{HUB_ADDRESS}/24",
                     "--web-libraries-dir",
-                    PROJECT / ".build/web-libraries",
+                    programs.web_libraries(),
                     *self.options,
                 ],
                 env=self._environment,

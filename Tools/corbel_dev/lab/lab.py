@@ -55,6 +55,9 @@ class Lab:
     def start_hub(self, kubernetes: systems.Kubernetes | None = None, system: systems.System | None = None):
         """Starts a new hub with the first OS image and Kubernetes, the lab's packs and its profile."""
         self.hub.start()
+        self.fill_hub(kubernetes, system)
+
+    def fill_hub(self, kubernetes: systems.Kubernetes | None = None, system: systems.System | None = None):
         self.hub.publish(system or systems.system(FIRST_VERSION))
         self.hub.publish(kubernetes or systems.kubernetes())
         profile = shutil.copytree(PACKS, self.directory / "packs", dirs_exist_ok=True) / "profile.yaml"
@@ -112,7 +115,7 @@ class Lab:
             "hub-ca.pem": self.hub.ca.read_text(),
         }
 
-    def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show) -> "Observation":
+    def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show, **options) -> "Observation":
         """Like the function `wait_until`, but raises a LabError as soon as a host cannot boot."""
 
         def check_and_show(seen):
@@ -121,7 +124,7 @@ class Lab:
                 host.check()
             show(seen)
 
-        return wait_until(observe, seconds, check_and_show)
+        return wait_until(observe, seconds, check_and_show, **options)
 
     def registered_hosts(self) -> list[str]:
         return sorted(name(host) for host in self.hub.api.items(f"{CORBEL_API}/edgehosts"))
@@ -274,10 +277,14 @@ def first_wait(resource: dict) -> str:
 Observation = tuple[bool, object]
 
 
-def wait_until(observe: Callable[[], Observation], seconds: float, show=lambda seen: None) -> Observation:
+def wait_until(
+    observe: Callable[[], Observation], seconds: float, show=lambda seen: None, since_progress: bool = False
+) -> Observation:
     """Calls `observe` until its condition holds or the time is up, and returns the last observation.
 
-    A LabError counts as a condition that does not hold yet: servers restart in the lab."""
+    A LabError counts as a condition that does not hold yet: servers restart in the lab. With `since_progress`, the
+    time starts again with each observation that is new."""
+    known = set()
     deadline = time.monotonic() + seconds
     while True:
         try:
@@ -285,6 +292,9 @@ def wait_until(observe: Callable[[], Observation], seconds: float, show=lambda s
         except LabError as error:
             holds, seen = False, error
         show(seen)
+        if since_progress and str(seen) not in known:
+            known.add(str(seen))
+            deadline = time.monotonic() + seconds
         if holds or time.monotonic() > deadline:
             return holds, seen
         time.sleep(1)

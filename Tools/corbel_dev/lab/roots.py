@@ -6,6 +6,7 @@ import argparse
 import fcntl
 import hashlib
 import json
+import platform
 import re
 import sys
 from pathlib import Path
@@ -14,12 +15,14 @@ from .cache import CACHE
 from .shell import ARCHITECTURE, PROJECT, LabError, run
 
 RECIPES = PROJECT / "packaging/recipes"
+# The earliest Debian on which programs run that were built on this machine. Debian 12 has glibc 2.36.
+SUITE = "bookworm" if int(platform.libc_ver()[1].split(".")[1]) <= 36 else "trixie"
 # The suites and the groups of packages of the roots that only tests use. The lab's hosts run on this machine's kernel,
 # and the lab enters them without SSH.
 TEST_RECIPES = {
-    "lab": ("bookworm", "base|kubernetes|san"),
-    "machines": ("bookworm", "base|machine|kernel|secure-boot"),
-    "neighbour": ("bookworm", "base|machine|kernel|netboot"),
+    "lab": (SUITE, "base|kubernetes|san"),
+    "machines": (SUITE, "base|machine|kernel|secure-boot"),
+    "neighbour": (SUITE, "base|machine|kernel|netboot"),
     "server-12": ("bookworm", "base|machine|kernel|san"),
     "server-13": ("trixie", "base|machine|kernel|san"),
 }

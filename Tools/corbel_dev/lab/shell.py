@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[3]
-CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
+CORBEL = Path(os.environ.get("CORBEL") or PROJECT / ".build/debug/corbel").absolute()
 # Of this machine, as Debian and Go name it.
 ARCHITECTURE = "arm64" if platform.machine() == "aarch64" else "amd64"
 # How many lines of a failed command's output an error contains.

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import tempfile
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -78,6 +79,20 @@ def kubernetes(version: str | None = None, runtime: bool = True) -> Kubernetes:
 
     Without `runtime`, it has no containerd and runc, so that hosts use those of the OS image."""
     return _kubernetes(version or distribution.version(), runtime)
+
+
+def download(show: Callable[[str], None]):
+    """Gets all that the usual images and the hub need from the network. It needs none of Corbel's programs."""
+    for name, get in {
+        f"Kubernetes {programs.KUBERNETES}": programs.kubernetes,
+        "containerd and runc": programs.runtime,
+        "Helm": programs.helm,
+        "the console's libraries": programs.web_libraries,
+        "Debian for the hosts": lambda: roots.root("lab"),
+        "etcd, CoreDNS, nginx and Prometheus": lambda: containers.archives(programs.KUBERNETES),
+    }.items():
+        show(name)
+        get()
 
 
 def lab_files() -> dict[str, str]:
@@ -213,7 +228,7 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "", bui
 def agent() -> Path:
     program = Path(os.environ.get("CORBEL_AGENT") or PROJECT / ".build/debug/corbel-agent")
     if not program.is_file():
-        raise LabError(f"there is no agent at {program}: run `swift build`, or set CORBEL_AGENT to another one")
+        raise LabError(f"there is no agent at {program}: run `make debug-programs`, or set CORBEL_AGENT to another one")
     return program
 
 
