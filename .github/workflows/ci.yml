@@ -22,10 +22,19 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
+      # The work tree of .ci/run, with its build.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/corbel
+          key: gate-${{ hashFiles('.swift-version') }}-${{ github.sha }}
+          restore-keys: gate-${{ hashFiles('.swift-version') }}-
       - run: .ci/run
+      # These images are large, and the next commit would have to build most of them again.
+      - run: rm -rf ~/.cache/corbel/ci/.build/lab/{systems,kubernetes}*
+        shell: bash
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: logs
-          path: .build/e2e/**/*.log
+          path: ~/.cache/corbel/ci/.build/e2e/**/*.log
           include-hidden-files: true

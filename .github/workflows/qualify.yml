@@ -121,4 +121,4 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: make test QUICK_BUILD=1
+      - run: make test

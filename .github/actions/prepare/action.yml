@@ -13,6 +13,12 @@ runs:
         apt-get update
         apt-get install --yes --no-install-recommends bzip2 curl jq kmod make openssl zstd
         modprobe --all loop br_netfilter || echo "::warning::The lab cannot run without loop and br_netfilter"
+    # Downloads only: a qualification compiles everything itself.
+    - if: inputs.programs == 'true'
+      uses: actions/cache@v4
+      with:
+        path: .build/lab/programs
+        key: programs-${{ runner.arch }}-${{ hashFiles('Tools/corbel_dev/lab/programs.py') }}
     - if: inputs.programs == 'true'
       uses: actions/download-artifact@v5
       with:
