@@ -28,6 +28,9 @@ def stops(journal: str, program: str) -> list[Step]:
         end = re.search(rf"^(\S+) .*cri-containerd-{container}.scope: (Deactivated|Failed)", journal, re.MULTILINE)
         if start and end:
             seconds = (datetime.fromisoformat(end[1]) - datetime.fromisoformat(start[1])).total_seconds()
-            is_killed = re.search(rf"Kill container \W+{container}|{container}.scope: Killing", journal)
+            # In a shutdown, kubelet leaves to systemd what has outlasted the grace period.
+            is_killed = re.search(
+                rf"Kill container \W+{container}|System is rebooting", journal[start.end() : end.end()]
+            )
             found.append((seconds, "killed" if is_killed else "exited"))
     return found

@@ -11,6 +11,12 @@ extension Kubeadm {
         ["spec": ["securityContext": ["supplementalGroups": [JSONValue(Reservations.diskGroup)]]]]
     }
 
+    /// Keeps etcd serving while the API server stops. kubelet stops both at once when the host shuts down, and an API
+    /// server that cannot remove its endpoint from etcd keeps trying until it is killed.
+    private static var etcdShutdownPatch: JSONValue {
+        ["spec": ["containers": [["name": "etcd", "lifecycle": ["preStop": ["sleep": ["seconds": 3]]]]]]]
+    }
+
     /// Keeps an evicted CoreDNS serving until every node has stopped sending it queries. By itself it serves for five
     /// more seconds, which small hosts exceed while they start all the pods of a drained node.
     private static var coreDNSPatch: JSONValue {
@@ -22,9 +28,12 @@ extension Kubeadm {
         guard node.role == .controlPlane else { return [] }
         let values = try KubeadmValues(node)
         var patches = [("etcd", Self.etcdPatch)]
-        // kubeadm has this target since Kubernetes 1.31.
+        // kubeadm has the target for CoreDNS since Kubernetes 1.31, by when kubelet can sleep in a hook.
         if !KubeadmV1beta3.applies(to: node.kubernetesVersion) {
-            patches.append(("corednsdeployment", Self.coreDNSPatch))
+            patches = [
+                ("etcd", Self.etcdPatch.overlaid(with: Self.etcdShutdownPatch)),
+                ("corednsdeployment", Self.coreDNSPatch),
+            ]
         }
         return Set([values.initPatches, values.joinPatches]).sorted().flatMap { directory in
             patches.map { target, patch in

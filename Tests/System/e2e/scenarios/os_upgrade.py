@@ -44,5 +44,6 @@ def run(test: Scenario):
         test.expect_green()
     test.expect_system(hosts, system, "B")
     test.check_rebooted_in_turn(hosts, since=start)
+    test.check_api_servers_exited(hosts)
     files.check(test)
     test.report_forecast(update)
