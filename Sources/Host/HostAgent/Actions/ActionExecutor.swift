@@ -30,6 +30,8 @@ public struct ActionExecutor: Sendable {
     var handover: SiteHandover?
     /// Serializes changes to the system's configuration by actions and by the hourly `reconcile` stage.
     let configurationLock = AsyncSemaphore(width: 1)
+    /// The Kubernetes image that ``JoinPreparer`` has verified, and the uptime at which it did.
+    let preparedImage = Observed<(digest: String, uptime: Duration)?>(nil)
 
     private var datastore: any Datastore {
         get async throws { try await effects.datastore(at: configuration.address) }
@@ -83,7 +85,9 @@ public struct ActionExecutor: Sendable {
                 try await localManagement?.backUp(beforeUpgradeTo: digest)
             case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
             case .downloadKubernetes(let reference, let digest, let previous):
-                try await images.download(reference, digest: digest, kind: .kubernetes, progress: progress)
+                if !takePreparedImage(digest) {
+                    try await images.download(reference, digest: digest, kind: .kubernetes, progress: progress)
+                }
                 // This waits for an import that `JoinPreparer` has started.
                 try await exclusively { try await kubernetes.add(digest, keeping: previous) }
             case .prepareKubernetes(let digest, let version): try await prepareKubernetes(digest, version: version)
@@ -127,6 +131,12 @@ public struct ActionExecutor: Sendable {
             }
             return HostResult()
         }
+    }
+
+    /// Whether an image was verified a moment ago, so that the join need not read it again. A second attempt does.
+    private func takePreparedImage(_ digest: String) -> Bool {
+        guard let prepared = preparedImage.change({ $0.take() }) else { return false }
+        return prepared.digest == digest && effects.time.uptime - prepared.uptime < .seconds(300)
     }
 
     /// Runs `body` when nothing else changes the configuration of the system.

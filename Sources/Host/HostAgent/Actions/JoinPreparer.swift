@@ -2,9 +2,11 @@ import AgentRuntime
 import ClusterControllers
 import ContentDistribution
 import CorbelAPI
+import Effects
 import HostStateMachine
 import HostStorage
 import HubConnection
+import HubSync
 import ImageFormat
 import Logging
 import ResourceClient
@@ -13,7 +15,7 @@ import SiteServices
 /// Fetches and imports the images of a host that waits for its turn to join a cluster.
 ///
 /// It takes only images that the site has already, so each still crosses the link once. The task `Bootstrap` does not
-/// depend on it: that repeats every step, and reports the failures.
+/// depend on it: that does whatever is missing, and reports the failures.
 struct JoinPreparer: Component {
     private struct Image: Hashable {
         var digest: String
@@ -59,8 +61,11 @@ struct JoinPreparer: Component {
         return digests.map { Image(digest: $0 ?? "", kind: $1) }.filter { !$0.digest.isEmpty }
     }
 
+    /// Whether the host is outside any cluster, and neither a task nor a restore uses its images.
     private func isWaiting() async throws -> Bool {
-        guard await machine.machine?.task == nil else { return false }
+        guard await machine.machine?.task == nil, await machine.report?.task?.phase.isFinal ?? true,
+            executor.site.hub.session.value.instructions?.restore == nil
+        else { return false }
         return try await !executor.record.hasSettings()
     }
 
@@ -79,6 +84,7 @@ struct JoinPreparer: Component {
     private func prepare(_ image: Image) async throws {
         try await executor.images.download(image.digest, digest: image.digest, kind: image.kind) { _ in }
         guard image.kind == .kubernetes else { return }
+        executor.preparedImage.change { $0 = (image.digest, executor.effects.time.uptime) }
         try await executor.exclusively {
             // The task may have started during the download.
             guard try await isWaiting() else { return }

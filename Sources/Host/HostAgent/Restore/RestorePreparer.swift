@@ -128,8 +128,8 @@ struct RestorePreparer: Sendable {
         guard let image = target?.kubernetesImage, let digest = target?.kubernetesDigest else { return effects }
         await report(.preparing, "downloading the Kubernetes image", on: request)
         try await executor.images.download(image, digest: digest, kind: .kubernetes) { _ in }
-        try await executor.kubernetes.add(
-            digest, keeping: await machine.machine?.task?.target?.on(.local).kubernetesDigest)
+        let kept = await machine.machine?.task?.target?.on(.local).kubernetesDigest
+        try await executor.exclusively { try await executor.kubernetes.add(digest, keeping: kept) }
         var routed = effects
         routed.commands = RoutedCommands(
             programs: Set(Distributions.all.flatMap { $0.datastore.programs }),

@@ -29,9 +29,12 @@ public struct CachingHubClient: ResourceClient {
     }
 
     /// The watch has no events. It ends when its list is out of date, and the caller lists again.
+    ///
+    /// - Throws: `serviceUnavailable` without a session, since no change is reported then.
     public func watch(
         _ kind: GroupKind, _ options: ListOptions
     ) async throws -> AsyncThrowingStream<WatchEvent, any Error> {
+        guard session.value.cache.hasSession else { throw StatusError(.serviceUnavailable, "the host has no session") }
         var listed = options
         listed.resourceVersion = ""
         let query = HubCache.Query.list(kind, listed)

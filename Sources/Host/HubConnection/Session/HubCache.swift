@@ -27,7 +27,7 @@ public struct HubCache: Sendable {
     /// How often all entries were invalidated.
     public private(set) var resyncs = 0
     private var entries: [Query: Entry] = [:]
-    private var hasSession = false
+    private(set) var hasSession = false
     /// What the request for the latest session has named, in order.
     private var offered: [(query: Query, version: CachedVersion)] = []
 
