@@ -24,6 +24,12 @@ public final class PatchService: Sendable {
         var active: Set<Pair> = []
         /// The uptimes of recent failures.
         var failures: [Pair: Duration] = [:]
+
+        /// - Parameter share: The number by which the limits of the queue are divided.
+        func hasRoom(for pair: Pair, share: Int = 1) -> Bool {
+            active.count < queueLimit.all / share
+                && active.count(where: { $0.tenant == pair.tenant }) < queueLimit.tenant / share
+        }
     }
 
     /// What a hub's workers have to offer.
@@ -79,12 +85,17 @@ public final class PatchService: Sendable {
     /// Starts the patch that hosts will ask for on their way from one image to another, if they will.
     ///
     /// Half of the queue stays free for patches that a host waits for already.
-    func anticipate(from old: Digest, to new: Digest, in project: String) async throws {
+    ///
+    /// - Returns: `false` if a later call may start the patch, because the queue or an image was not ready.
+    func anticipate(from old: Digest, to new: Digest, in project: String) async throws -> Bool {
         let pair = Pair(project: project, old: old, new: new)
-        guard try await isMissing(pair), let images = try await images(of: pair),
-            try await ImageDelta(to: images.new, from: [images.old.bytes]).fetchedBytes >= threshold
-        else { return }
-        _ = enqueue(pair, within: (Self.queueLimit.all / 2, Self.queueLimit.tenant / 2))
+        guard state.withLock({ $0.hasRoom(for: pair, share: 2) }) else { return false }
+        guard try await isMissing(pair) else { return true }
+        guard let images = try await images(of: pair) else { return false }
+        if try await ImageDelta(to: images.new, from: [images.old.bytes]).fetchedBytes >= threshold {
+            _ = enqueue(pair)
+        }
+        return true
     }
 
     private func isMissing(_ pair: Pair) async throws -> Bool {
@@ -122,12 +133,10 @@ public final class PatchService: Sendable {
         state.withLock { _ = $0.active.remove(pair) }
     }
 
-    private func enqueue(_ pair: Pair, within limit: (all: Int, tenant: Int) = queueLimit) -> Bool {
+    private func enqueue(_ pair: Pair) -> Bool {
         state.withLock { state in
             state.failures = state.failures.filter { time.uptime - $0.value < Self.retryInterval }
-            guard state.failures[pair] == nil, state.active.count < limit.all,
-                state.active.count(where: { $0.tenant == pair.tenant }) < limit.tenant
-            else { return false }
+            guard state.failures[pair] == nil, state.hasRoom(for: pair) else { return false }
             if state.active.insert(pair).inserted { queue.continuation.yield(pair) }
             return true
         }

@@ -39,15 +39,24 @@ public struct UpdatePatches: Sendable {
                     !update.plan.hosts.contains(where: { $0.name == ownHost })
                 else { return }
                 if seen.count >= Self.memoryLimit { seen = [] }
-                let project = update.namespace
-                guard seen.insert([project, update.fromRevision, update.toRevision]).inserted else { return }
-                let before = try await images(of: update.fromRevision, in: project)
-                let after = try await images(of: update.toRevision, in: project)
-                for case (let old?, let new?) in zip(before, after)
-                where old != new && seen.insert([project, old.description, new.description]).inserted {
-                    try await patches.anticipate(from: old, to: new, in: project)
-                }
+                try await start(for: update, &seen)
             })
+    }
+
+    /// - Parameter seen: The pairs of revisions, and of images, for which nothing is left to start.
+    private func start(for update: ClusterUpdate, _ seen: inout Set<[String]>) async throws {
+        let project = update.namespace
+        let revisions = [project, update.fromRevision, update.toRevision]
+        guard !seen.contains(revisions) else { return }
+        let before = try await images(of: update.fromRevision, in: project)
+        let after = try await images(of: update.toRevision, in: project)
+        var pairs: [[String]] = []
+        for case (let old?, let new?) in zip(before, after) where old != new {
+            let pair = [project, old.description, new.description]
+            pairs.append(pair)
+            if !seen.contains(pair), try await patches.anticipate(from: old, to: new, in: project) { seen.insert(pair) }
+        }
+        if seen.isSuperset(of: pairs) { seen.insert(revisions) }
     }
 
     /// Returns the digests of a revision's image files, each kind and architecture at a fixed position.
