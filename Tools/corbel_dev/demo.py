@@ -10,11 +10,13 @@ import pwd
 import re
 import secrets
 import shlex
+import signal
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future
 from pathlib import Path
 
 from .lab import network, programs, requirements, systems
@@ -37,8 +39,8 @@ from .lab.network import PortForward
 from .lab.shell import PROJECT, LabError, run
 from .lab.traffic import PROMETHEUS_PORT, WEB_PORT, Traffic, fetch
 
-# Who has called `make demo`. That user owns the build, the browser and the kubeconfigs.
-USER = pwd.getpwuid(int(os.environ.get("CALLER_UID") or os.getuid()))
+# Who has called `make demo`. That user gets the browser and the kubeconfigs.
+USER = pwd.getpwuid(int(os.environ.get("SUDO_UID") or os.getuid()))
 HOSTS = 3
 NEXT_VERSION = "1.1.0"
 LOCAL_UI_PORT, TECHNICIAN = 5080, "ada"
@@ -75,16 +77,27 @@ class Demo:
     def build(self):
         """Builds the programs, and downloads everything else meanwhile."""
         items = [""]
-        downloads = ThreadPoolExecutor(1)
-        result = downloads.submit(systems.download, items.append)
+        result = Future()
+
+        def download():
+            try:
+                result.set_result(systems.download(items.append))
+            except Exception as error:
+                result.set_exception(error)
+
+        def show_build(progress: str):
+            # A failed download is reported at once, and not after the build.
+            if result.done():
+                result.result()
+            self.checklist.show(progress)
+
+        threading.Thread(target=download, daemon=True).start()
         with self.checklist.step():
             if self.needs_build:
-                compile_programs(self.directory / BUILD_LOG, self.checklist.show)
+                compile_programs(self.directory / BUILD_LOG, show_build)
         with self.checklist.step():
             wait_until(lambda: (result.done(), items[-1]), math.inf, self.checklist.show)
             result.result()
-        # The lab forks.
-        downloads.shutdown()
 
     def run(self, groups: list[Path]) -> int:
         """Runs in the lab's namespaces until it is interrupted."""
@@ -212,19 +225,19 @@ Three things to try in another terminal, after `source {directory}/env`:
   2. See what a new OS image would do to each host.
        corbel plan -f {directory}/os-upgrade.yaml --rehearse
 
-  3. Install it, and watch the request counter below while the hosts reboot. It takes about eight minutes.
+  3. Install it, and watch the request counter below while the hosts reboot. It takes about nine minutes.
        corbel apply -f {directory}/os-upgrade.yaml --no-wait
        corbel approve {CLUSTER}
 
-Ctrl-C stops everything.
+docs/tutorial.md explains these steps. Ctrl-C stops everything.
 """
 
 
-def start_as_user(*command, **options) -> subprocess.Popen:
-    if USER.pw_uid != os.getuid():
-        groups = os.getgrouplist(USER.pw_name, USER.pw_gid)
-        environment = os.environ | {"HOME": USER.pw_dir, "USER": USER.pw_name, "LOGNAME": USER.pw_name}
-        options |= {"user": USER.pw_uid, "group": USER.pw_gid, "extra_groups": groups, "env": environment}
+def start_as(user: pwd.struct_passwd, *command, **options) -> subprocess.Popen:
+    if user.pw_uid != os.getuid():
+        groups = os.getgrouplist(user.pw_name, user.pw_gid)
+        environment = os.environ | {"HOME": user.pw_dir, "USER": user.pw_name, "LOGNAME": user.pw_name}
+        options |= {"user": user.pw_uid, "group": user.pw_gid, "extra_groups": groups, "env": environment}
     return subprocess.Popen(command, text=True, errors="replace", **options)
 
 
@@ -235,18 +248,33 @@ def start_browser() -> subprocess.Popen | None:
     if not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
         return None
     script = 'read -r address && exec xdg-open "$address" > /dev/null 2>&1'
-    return start_as_user("sh", "-c", script, stdin=subprocess.PIPE, start_new_session=True)
+    return start_as(USER, "sh", "-c", script, stdin=subprocess.PIPE, start_new_session=True)
 
 
 def compile_programs(log: Path, show: Callable[[str], None]):
     """Builds the programs, and shows how far that has come. The compiler's output goes to `log`."""
     show("fetching the Swift packages")
+    modules = {path.name for path in PROJECT.glob("Sources/*/*")}
+    compiled = set()
+    owner = pwd.getpwuid((PROJECT / ".build").stat().st_uid)
     pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-    with start_as_user(PROJECT / "Tools/build", "programs", **pipes) as build, open(log, "w", buffering=1) as file:
-        for line in build.stdout:
-            file.write(line)
-            if found := re.match(r"\[(\d+)/(\d+)\] (Compiling|Linking) (\S+)", line):
-                show(f"{found[1]} of {found[2]} tasks, of which the last take longest: {found[3].lower()} {found[4]}")
+    build = start_as(owner, PROJECT / "Tools/build", "programs", start_new_session=True, **pipes)
+    with build, open(log, "w", buffering=1) as file:
+        try:
+            for line in build.stdout:
+                file.write(line)
+                if not (found := re.match(r"\[(\d+)/(\d+)\] Compiling (\S+)", line)):
+                    continue
+                # Nine of ten tasks are small files of libraries, but the modules take two thirds of the time.
+                compiled |= modules & {found[3]}
+                show(
+                    f"{len(compiled)} of {len(modules)} modules"
+                    if len(compiled) > 1
+                    else f"the libraries, task {found[1]} of {found[2]}"
+                )
+        except BaseException:
+            os.killpg(build.pid, signal.SIGINT)
+            raise
     if build.returncode != 0:
         raise LabError(f"the build has failed. This is the end of {log}:\n{run('tail', '--lines=20', log)}")
 
