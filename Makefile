@@ -41,13 +41,19 @@ debug-build: install-build
 
 # Debian's packages come first, since an upgrade of the C library's headers would start the build again.
 build_with_downloads = Tools/install test & Tools/build $(1) || { wait; exit 1; }; wait $$!
-SWIFT_TESTS := .build/debug/corbelPackageTests.xctest --testing-library swift-testing
+SWIFT_TESTS := $(CURDIR)/.build/debug/corbelPackageTests.xctest --testing-library swift-testing
 
 debug-tests: install-build install-test_packages
-	$(call build_with_downloads,tests)
+	@$(call build_with_downloads,tests)
 
-only-tests: install-build install-test_packages
-	$(call build_with_downloads,only '$(ONLY)')
+MODULES = $(sort $(patsubst %Tests,%,$(notdir $(wildcard Sources/*/* Tests/*/*Tests Tests/Modules/*/*Tests))))
+
+known-module:
+	@$(if $(filter $(MODULES),$(if $(word 2,$(ONLY)),,$(ONLY:%Tests=%))),,\
+	    $(error ONLY=$(ONLY) is not a module. Choose one of: $(MODULES)))
+
+only-tests: known-module install-build install-test_packages
+	@$(call build_with_downloads,only '$(ONLY)')
 
 ##@ Start here
 
@@ -56,14 +62,14 @@ demo: export CORBEL ?= $(INSTALLED:%=%/corbel)
 demo: export CORBEL_AGENT ?= $(INSTALLED:%=%/corbel-agent)
 demo: ## a hub and three hosts with real Kubernetes; DIRECTORY=DIR keeps its files there
 	@Tools/install demo
-	@$(AS_ROOT) CALLER_UID=$$(id -u) Tools/python -m corbel_dev.demo --directory '$(or $(DIRECTORY),corbel-demo)'
+	@$(AS_ROOT) Tools/python -m corbel_dev.demo --directory '$(or $(DIRECTORY),corbel-demo)'
 
 test: $(if $(ONLY),only-tests,debug-tests) ## everything that needs no cluster and no browser; ONLY=MODULE tests one module
 	@Tools/test $(if $(ONLY),only)
 
 # The linters use the cores that the build leaves idle.
 check: install-build install-lint ## formatting, linters, and the rules of the architecture
-	nice $(MAKE) lint & Tools/build only Architecture && Tools/test only || { wait; exit 1; }; wait $$!
+	@nice $(MAKE) lint & Tools/build only Architecture && Tools/test only || { wait; exit 1; }; wait $$!
 
 lint:
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
@@ -82,7 +88,7 @@ docs: install-docs ## the documentation as a site in .build/site, which a hub se
 qualify: $(if $(COLD),clean) install-roots ## every suite on one commit, with a report; takes ONLY=NAMES, SHARD=i/n and COLD=1
 	@Tools/python -m corbel_dev.qualify --only '$(ONLY)' --shard '$(or $(SHARD),1/1)' $(OPTIONS)
 
-##@ Longer suites; ONLY=WORD selects tests of those that use pytest
+##@ Longer suites; in most, ONLY=WORD selects tests
 
 # What scenarios need beyond the usual: groups of Tools/install.
 NEEDS.libvirt := libvirt machines
@@ -243,7 +249,7 @@ kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, a
 root: install-roots ## prints a root tree of RECIPE=debian-12 for `corbel image build --from`, without a container engine
 	@$(AS_ROOT) Tools/python -m corbel_dev.lab.roots '$(or $(RECIPE),debian-12)'
 
-clean: ## removes all that was built or downloaded
+clean: ## removes all that was built or downloaded in this checkout
 	$(if $(wildcard .build/lab corbel-demo),$(SUDO)) rm -rf --one-file-system .build bin dist corbel-demo
 
 ##@ Releases

@@ -10,6 +10,7 @@ runs:
     - shell: bash
       run: |
         git config --global --add safe.directory "$PWD"
+        git config --global --add safe.directory "$PWD/.git"
         apt-get update
         apt-get install --yes --no-install-recommends bzip2 curl jq kmod make openssl zstd
         modprobe --all loop br_netfilter || echo "::warning::The lab cannot run without loop and br_netfilter"

@@ -4,7 +4,7 @@ import Revisions
 import Testing
 import YAML
 
-/// Settings of Kubernetes that must fit its programs, and each other. `Tests/System/conformance/test_settings.py` compares the
+/// Settings of Kubernetes that must fit its programs, and each other. The conformance suite compares the
 /// verdicts with those of the real programs.
 @Suite struct KubernetesSettingsTests {
     private func stack(_ config: String, isRecorded: Bool = true) -> StackFixture {
