@@ -9,6 +9,7 @@ import HubConnection
 import HubSync
 import ImageFormat
 import Logging
+import PKI
 import ResourceClient
 import SiteServices
 
@@ -78,7 +79,11 @@ struct JoinPreparer: Component {
             cluster.acceptedPools.contains(where: { $0.activeHosts.contains(registration.name) }),
             let revision = cluster.currentRevision ?? cluster.latestRevision
         else { return nil }
-        return try await hub.find(ClusterRevision.self, namespace: namespace, name: revision)?.hostState.on(.local)
+        let key = ClusterRevision.key(namespace: namespace, name: revision)
+        guard let target = try await hub.find(key).map({ ClusterRevision($0) }) else { return nil }
+        // Mounting a Kubernetes image runs its containerd.
+        try await executor.site.hub.revisionKey?.check(target, as: key)
+        return target.hostState.on(.local)
     }
 
     private func prepare(_ image: Image) async throws {
