@@ -256,7 +256,7 @@ clean: ## removes all that was built or downloaded in this checkout
 
 # docs/decisions/program-size.md explains these options.
 LINKER_OPTIONS := --no-export-dynamic --strip-debug --icf=all --defsym=icudt76_dat=__executable_start
-RELEASE_BUILD := swift build -c release --static-swift-stdlib -Xswiftc -use-ld=lld \
+RELEASE_BUILD := swift build -c release --static-swift-stdlib -Xswiftc -gnone -Xswiftc -use-ld=lld \
     -Xswiftc -Xfrontend -Xswiftc -function-sections $(LINKER_OPTIONS:%=-Xlinker %)
 
 build: install-build install-helm ## release binaries in bin/: corbel, corbel-agent and helm, and bin/symbols/
