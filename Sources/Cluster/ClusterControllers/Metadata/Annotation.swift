@@ -46,6 +46,8 @@ public enum Annotation {
     public static let labelsFromMachine = "cluster.x-k8s.io/labels-from-machine"
     /// On a Node: the taints that its pool has set, as `key:effect`, separated by commas (Cluster API).
     public static let taintsFromMachine = "cluster.x-k8s.io/taints-from-machine"
+    /// On a control-plane Node: the site has removed the label by which kubeadm excludes it from load balancers.
+    public static let servesLoadBalancers = "corbel.dev/serves-load-balancers"
     /// On a site's copy of an EdgeCluster: the original is being deleted, and the site deletes its cluster.
     public static let deleting = "corbel.dev/deleting"
     /// On an EdgeCluster and its ClusterUpdates at a restored hub: the time of the backup. The hub leaves them

@@ -70,6 +70,26 @@ struct NodePropagationTests {
         #expect(node.labels.isEmpty && node.taints.isEmpty)
     }
 
+    @Test("A control-plane node serves load balancers while it runs workloads", arguments: ["", "true"])
+    func servesLoadBalancers(value: String) {
+        let label = "node.kubernetes.io/exclude-from-external-load-balancers"
+        var world = TestWorld.running(workers: ["w"])
+        world.site.change(Node.self, "w") { $0.labels[label] = value }
+        world.site.change(Node.self, "a") {
+            $0.labels[label] = value
+            $0.taints = [Taint(WellKnown.controlPlaneNode, .noSchedule)]
+        }
+        change(0, &world)
+        #expect(world.site.get(Node.self, "a")?.labels[label] == value)
+
+        change(0, &world, taints: [])
+        #expect(world.site.get(Node.self, "a")?.labels[label] == (value.isEmpty ? nil : value))
+        #expect(world.site.get(Node.self, "w")?.labels[label] == value)
+
+        change(0, &world, taints: [["key": .string(WellKnown.controlPlaneNode), "effect": "NoSchedule"]])
+        #expect(world.site.get(Node.self, "a")?.labels[label] == value)
+    }
+
     @Test("A node loses its uninitialized taint if it has a Machine, and keeps it if its host was removed")
     func removesUninitializedTaint() {
         var world = TestWorld.running(workers: ["w"])

@@ -11,7 +11,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "spec.variablesFrom", "The Secrets that contain the values of sensitive variables.", .keyed(by: "name"),
             .omitEmpty, .rolledOut)
         public let pools = Field<[HostPool]>(
-            "spec.pools", "The groups of hosts: one for the control plane and any number for workers.", .required,
+            "spec.pools",
+            "The groups of hosts: one for the control plane and any number for workers. Control-plane hosts that run "
+                + "workloads also serve load balancers.", .required,
             .keyed(by: "name"), .count(1...64),
             .immediate(because: "hosts join and leave within the disruption budget"))
         public let infrastructure = Field<InfrastructureSpec?>(
