@@ -34,9 +34,12 @@ public struct ContentChecker: Sendable {
         _ target: ClusterRevision, of cluster: EdgeCluster, usesSite: Bool = true
     ) async throws -> ContentCheck {
         let running = try await self.running(in: cluster)
-        let objects = ObjectCheck(from: try await embeddedUnlessLost(running), to: try await layers.embedded(target))
+        let before = try await embeddedUnlessLost(running)
+        let after = try await layers.embedded(target)
+        let objects = ObjectCheck(from: before, to: after)
         let verdicts = try await dryRuns.verdicts(on: usesSite ? objects.dryRunObjects : [], at: cluster.key)
         var check = objects.result(after: verdicts.map { DryRunVerdict(json: $0) })
+        check.findings += try await loadBalancerFindings(of: after, after: before, in: cluster)
         let missing = try await missingImages(of: target, from: running)
         if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
         check.findings += try await missingARM64Images(of: target)
@@ -45,6 +48,16 @@ public struct ContentChecker: Sendable {
         check.findings += ofImages.findings
         check.imageSigners = ofImages.signers
         return check
+    }
+
+    private func loadBalancerFindings(
+        of target: ClusterRevision, after running: ClusterRevision?, in cluster: EdgeCluster
+    ) async throws -> [Finding] {
+        let addresses = LoadBalancerAddresses(of: target)
+        guard !addresses.isEmpty else { return [] }
+        let names = cluster.pools.flatMap { pool -> [String] in pool.hosts + pool.spares }
+        let hosts = try await client.find(EdgeHost.self, namespace: cluster.namespace, names: names)
+        return addresses.findings(in: cluster, hosts: hosts, after: LoadBalancerAddresses(of: running))
     }
 
     private func missingAgentImage(of target: ClusterRevision) async throws -> [Finding] {

@@ -1,0 +1,66 @@
+public import CorbelAPI
+
+/// The addresses that a revision gives to MetalLB for Services of the type LoadBalancer.
+///
+/// MetalLB does not know which addresses are in use. If it announces that of a host or of the API server, two machines
+/// answer for it (https://metallb.io/configuration/).
+public struct LoadBalancerAddresses {
+    /// The entries of all IPAddressPools, such as `192.0.2.16/28` or `192.0.2.20-192.0.2.29`.
+    private let entries: [String]
+
+    /// - Precondition: The revision's layers embed their objects.
+    public init(of revision: ClusterRevision?) {
+        let pools = (revision?.layers ?? []).flatMap { $0.manifests }
+            .filter { $0.groupKind == GroupKind("metallb.io", "IPAddressPool") }
+        entries = pools.flatMap { $0.spec["addresses"]?.stringList ?? [] }
+    }
+
+    public var isEmpty: Bool { entries.isEmpty }
+
+    /// Returns a finding for each entry that is malformed or in use. An entry that the cluster runs already only warns,
+    /// so that it holds up no other change.
+    ///
+    /// - Parameter hosts: The cluster's hosts and spares that have registered.
+    public func findings(in cluster: EdgeCluster, hosts: [EdgeHost], after running: Self) -> [Finding] {
+        let network = cluster.network ?? NetworkSpec()
+        var owners: [(address: String?, name: String)] = []
+        // A single host answers for all addresses anyway.
+        if cluster.pools.flatMap({ $0.hosts }).count != 1 {
+            owners = [(network.controlPlaneEndpoint?.host, "the API server")]
+            owners += hosts.map { ($0.address, $0.name) }
+        }
+        return entries.compactMap { entry in
+            guard let problem = Self.problem(of: entry, owners: owners, network) else { return nil }
+            return Finding(
+                running.entries.contains(entry) ? .warns : .blocks, .addressConflict,
+                message: "the LoadBalancer addresses \"\(entry)\" \(problem)",
+                remedy: "name free addresses of the site's network, such as 192.0.2.20-192.0.2.29 or 192.0.2.20/32")
+        }
+    }
+
+    private static func problem(
+        of entry: String, owners: [(address: String?, name: String)], _ network: NetworkSpec
+    ) -> String? {
+        guard let contains = membership(in: entry) else { return "are not an ascending range or a CIDR block" }
+        for owner in owners {
+            guard let address = IPAddress(owner.address ?? ""), contains(address) else { continue }
+            return "include \(address), which is the address of \(owner.name)"
+        }
+        let ranges = entry.split { "-/ ".contains($0) }.compactMap { network.range(containing: String($0)) }
+        return ranges.first.map { "overlap spec.network.\($0)" }
+    }
+
+    /// Returns the test for an entry's addresses; `nil` if the entry is malformed.
+    private static func membership(in entry: String) -> ((IPAddress) -> Bool)? {
+        if let block = IPAddressRange(entry) { return block.contains }
+        let ends = entry.filter { $0 != " " }.split(separator: "-", omittingEmptySubsequences: false)
+            .map { IPAddress(String($0))?.bytes }
+        guard ends.count == 2, let first = ends[0], let last = ends[1], first.count == last.count,
+            !last.lexicographicallyPrecedes(first)
+        else { return nil }
+        return { address in
+            address.bytes.count == first.count && !address.bytes.lexicographicallyPrecedes(first)
+                && !last.lexicographicallyPrecedes(address.bytes)
+        }
+    }
+}
