@@ -328,7 +328,7 @@ let package = Package(
                 .embedInCode("Assets/start-installer"), .embedInCode("Assets/start-system"),
                 .embedInCode("Assets/sysctl.conf"), .embedInCode("Assets/tmpfiles-cni.conf"),
                 .embedInCode("Assets/tmpfiles-kubelet.conf"), .embedInCode("Assets/wait-online.conf"),
-                .embedInCode("Assets/watchdog.conf"),
+                .embedInCode("Assets/watchdog.conf"), .embedInCode("Assets/early-mount.conf"),
                 .embedInCode("Assets/encrypted-data"), .embedInCode("Assets/initrd.sh"),
                 .embedInCode("Assets/signed-grub.cfg"), .embedInCode("Assets/signed-system"),
                 .embedInCode("Assets/start-slot"), .embedInCode("Assets/persistent-paths"),

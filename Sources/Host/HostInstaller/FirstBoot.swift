@@ -181,7 +181,10 @@ public struct FirstBoot: Sendable {
             if let found, found.isFinal || poll >= Self.polls { return found.address }
             poll += 1
             let wanted = site.nodeAddresses.first.map { "the address \($0) (nodeAddresses)" } ?? "an address"
-            if poll.isMultiple(of: 5) { logger.notice("waiting for \(wanted). Is the network cable plugged in?") }
+            if poll.isMultiple(of: 5) {
+                let awaited = found == nil ? "\(wanted). Is the network cable plugged in?" : "a default route"
+                logger.notice("waiting for \(awaited)")
+            }
             try await time.sleep(for: Self.pollInterval)
         }
     }

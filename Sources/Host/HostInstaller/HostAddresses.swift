@@ -10,12 +10,18 @@ public struct HostAddresses: Sendable {
 
     private let all: [Address]
     private let site: SiteProperties
+    /// Whether the machine has a single interface with a single static address, so that no route can change the choice.
+    private let hasNoChoice: Bool
 
     /// - Parameters:
     ///   - interfaces: The output of `ip -json address show up`.
     ///   - site: The properties whose `nodeAddresses` choose.
     public init(interfaces: [JSONValue], site: SiteProperties) {
         self.site = site
+        let devices = site.links.map(\.device)
+        hasNoChoice =
+            interfaces.count { $0["ifname"] != "lo" } == 1 && devices.count == 1 && !devices[0].dhcp4
+            && devices[0].ipAddresses.count == 1
         all = interfaces.flatMap { interface -> [Address] in
             let (name, mac) = (interface["ifname"]?.stringValue ?? "", interface["address"]?.stringValue ?? "")
             return (interface["addr_info"]?.arrayValue ?? [])
@@ -37,7 +43,7 @@ public struct HostAddresses: Sendable {
         let routed =
             allowed.first { $0.ip.description == route?["prefsrc"]?.stringValue }
             ?? allowed.first { $0.interface == route?["dev"]?.stringValue }
-        return (routed ?? allowed.first).map { ($0, isChosen || routed != nil) }
+        return (routed ?? allowed.first).map { ($0, isChosen || hasNoChoice || routed != nil) }
     }
 
     /// Returns the address of the other IP family: the one in `nodeAddresses`, or else one of the same interface.

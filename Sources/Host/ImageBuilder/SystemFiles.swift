@@ -74,6 +74,10 @@ enum SystemFiles {
         SystemFile("/etc/systemd/system/emergency.service.d/restart.conf", PackageResources.emergency_conf),
         SystemFile(
             "/etc/systemd/system/systemd-networkd-wait-online.service.d/any.conf", PackageResources.wait_online_conf),
+        SystemFile("/etc/systemd/system/var.mount.d/early.conf", PackageResources.early_mount_conf),
+        SystemFile("/etc/systemd/system/var-lib-corbel.mount.d/early.conf", PackageResources.early_mount_conf),
+        SystemFile(
+            #"/etc/systemd/system/run-corbel\x2dkubernetes-.mount.d/early.conf"#, PackageResources.early_mount_conf),
         SystemFile("/etc/tmpfiles.d/cni.conf", PackageResources.tmpfiles_cni_conf),
         SystemFile("/etc/tmpfiles.d/kubelet.conf", PackageResources.tmpfiles_kubelet_conf),
     ]

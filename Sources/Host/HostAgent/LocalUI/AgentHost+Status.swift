@@ -36,11 +36,13 @@ extension AgentHost {
         host.inventory.imageRoomBytes = try? await record.imageRoom()
         host.updateHold = known.hold?.isActive(at: effects.time.now) == true ? known.hold : nil
         let version = report?.running?.kubernetesVersion ?? ""
+        let isMember = (try? await record.hasSettings()) == true
         var status = LocalStatus(host: host)
         status.parts = [
             LocalStatus.Line("Agent", activity(report, machine)), LocalStatus.Line("Hub", connection),
             LocalStatus.Line(
-                "Kubernetes", kubernetes(version, verdict, isStarting: known.link != nil && report == nil)),
+                "Kubernetes", kubernetes(version, verdict, isStarting: report == nil && (isMember || known.link != nil))
+            ),
         ]
         status.hubURL = configuration.hubURL
         status.canPair = known.link == nil && !configuration.isLocallyManaged
@@ -55,7 +57,7 @@ extension AgentHost {
     private func activity(_ report: HostReport?, _ machine: HostMachine?) -> DisplayStatus {
         if let failure = state.value.resetFailure { return DisplayStatus(.danger, "The reset failed", detail: failure) }
         guard state.value.link != nil else {
-            return DisplayStatus(.neutral, "Waiting", detail: "The host gets tasks once it has registered with a hub.")
+            return DisplayStatus(.neutral, "Waiting", detail: "The host gets its tasks from a hub or from its site.")
         }
         guard let report else {
             return DisplayStatus(.progress, "Starting", detail: "It waits for the boot's stages and image import.")
@@ -84,9 +86,10 @@ extension AgentHost {
             return DisplayStatus(.attention, "Not linked", detail: advice)
         }
         guard state.value.link != nil else {
-            let registration = state.value.registration
-            var detail = registration?.title ?? ""
-            if case .failed(_, let message)? = registration?.state { detail += ": \(message)" }
+            // A host that has registered before reports no steps of a registration.
+            guard let registration = state.value.registration else { return DisplayStatus(.progress, "Connecting") }
+            var detail = registration.title
+            if case .failed(_, let message) = registration.state { detail += ": \(message)" }
             return DisplayStatus(.attention, "Not registered", detail: detail)
         }
         let session = hub.session.value

@@ -105,6 +105,15 @@ struct InstallTests {
         #expect(found?.description == first && found.flatMap(addresses.second)?.description == second)
     }
 
+    @Test("Without a router, a static address is final unless another port may get a route", arguments: [1, 2])
+    func staticAddress(ports: Int) {
+        let own: JSONValue = ["ifname": "a", "addr_info": [["scope": "global", "local": "10.0.0.2"]]]
+        let interfaces: [JSONValue] = [["ifname": "lo"], own, ["ifname": "b"]]
+        let site = SiteProperties(json: ["interfaces": [["name": "a", "addresses": ["10.0.0.2/24"]]]])
+        let found = HostAddresses(interfaces: Array(interfaces[...ports]), site: site).first(route: nil)
+        #expect(found?.isFinal == (ports == 1))
+    }
+
     @Test("Neither the installer's medium nor the site's is among the disks")
     func listing() throws {
         let listing = try JSONValue(
