@@ -19,7 +19,8 @@ struct Connect: TerminalCommand {
             It is kept in ~/.cache/corbel, and used again while it has at least half of --ttl left.
 
             With a command after `--`, the connection lasts as long as the command, which finds the kubeconfig in \
-            $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection.
+            $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection. If your kubectl does \
+            not fit the cluster's version, the command gets that of Corbel's package or of `corbel init`.
 
               corbel connect site -- kubectl get pods -A
               corbel connect site -- bash
@@ -61,7 +62,8 @@ struct Connect: TerminalCommand {
             } during: { port in
                 var local = issued
                 local.file.server = "https://127.0.0.1:\(port)"
-                return try await command.isEmpty ? show(local, context) : runCommand(with: local.file, context)
+                if command.isEmpty { return try await show(local, context) }
+                return try await runCommand(with: local.file, for: cluster, context)
             }
         }
     }
@@ -87,12 +89,31 @@ struct Connect: TerminalCommand {
         return 0
     }
 
-    private func runCommand(with file: Kubeconfig, _ context: CommandContext) async throws -> Int32 {
+    /// Returns a `PATH` with a kubectl that fits the cluster; `nil` if there is none.
+    private func searchPath(for cluster: EdgeCluster, _ context: CommandContext) async throws -> String? {
+        guard let version = SemanticVersion(cluster.kubernetesVersion ?? "") else { return nil }
+        let cache = context.cacheDirectory.map { ["\($0)/kubectl/\(version.series)"] } ?? []
+        let selector = KubectlSelector(cluster: version, environment: context.environment)
+        let path = await selector.searchPath(trying: cache + [try context.builtDirectory("kubectl")])
+        if path == nil, command.first == "kubectl" {
+            context.progress.event(
+                "warning: no kubectl on this machine fits Kubernetes \(version.series) of \(cluster.name); "
+                    + "install one from https://kubernetes.io/docs/tasks/tools/")
+        }
+        return path
+    }
+
+    private func runCommand(
+        with file: Kubeconfig, for cluster: EdgeCluster, _ context: CommandContext
+    ) async throws -> Int32 {
+        var variables: [String: String] = [:]
+        variables["PATH"] = try await searchPath(for: cluster, context)
         let path = "\(context.environment["TMPDIR"] ?? "/tmp")/corbel-\(context.random.uuid()).kubeconfig"
         try await context.files.writeDurably(path, Array(file.json.yamlText.utf8), mode: 0o600)
+        variables["KUBECONFIG"] = path
         context.progress.end()
         do {
-            let code = try await ForegroundProgram.run(command, setting: ["KUBECONFIG": path])
+            let code = try await ForegroundProgram.run(command, setting: variables)
             try await context.files.remove(path)
             return code
         } catch {

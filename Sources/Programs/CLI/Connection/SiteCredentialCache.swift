@@ -15,10 +15,7 @@ struct SiteCredentialCache {
     private let context: CommandContext
 
     init(for cluster: EdgeCluster, user: String, role: CertificateSigningRequest.SiteRole, _ context: CommandContext) {
-        let environment = context.environment
-        directory = (environment["XDG_CACHE_HOME"] ?? environment["HOME"].map { "\($0)/.cache" }).map {
-            "\($0)/corbel/sites"
-        }
+        directory = context.cacheDirectory.map { "\($0)/sites" }
         // A certificate is of no use once the site has another CA.
         let parts = [cluster.uid, cluster.site?.caBundle ?? "", user, role.rawValue]
         name = SHA256Digest.hexadecimal(of: JSONValue(parts).encoded).prefix(32) + ".json"

@@ -29,6 +29,11 @@ extension CommandContext {
         return (program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined(), false)
     }
 
+    /// The directory for files that only save time; `nil` for a user without a home.
+    var cacheDirectory: String? {
+        (environment["XDG_CACHE_HOME"] ?? environment["HOME"].map { "\($0)/.cache" }).map { "\($0)/corbel" }
+    }
+
     /// Where `corbel init` keeps the key that signs the user's images and bundles. The hub gets only the public key, so
     /// that whoever breaks into the hub cannot make images that hosts accept.
     var signingKeyPath: String? {
