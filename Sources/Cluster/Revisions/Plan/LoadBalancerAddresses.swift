@@ -17,32 +17,33 @@ public struct LoadBalancerAddresses {
 
     public var isEmpty: Bool { entries.isEmpty }
 
-    /// Returns a finding for each entry that is malformed or in use. An entry that the cluster runs already only warns,
+    /// Returns a finding for each entry that is malformed or in use. A problem that the cluster has already only warns,
     /// so that it holds up no other change.
     ///
     /// - Parameter hosts: The cluster's hosts and spares that have registered.
     public func findings(in cluster: EdgeCluster, hosts: [EdgeHost], after running: Self) -> [Finding] {
         let network = cluster.network ?? NetworkSpec()
-        var owners: [(address: String?, name: String)] = []
-        // A single host answers for all addresses anyway.
-        if cluster.pools.flatMap({ $0.hosts }).count != 1 {
-            owners = [(network.controlPlaneEndpoint?.host, "the API server")]
-            owners += hosts.map { ($0.address, $0.name) }
-        }
+        let members = hosts.filter { $0.consumerCluster == cluster.name }
+        let joining = hosts.filter { $0.consumerCluster != cluster.name }
+        let size = cluster.pools.reduce(0) { $0 + $1.hosts.count + $1.spares.count }
         return entries.compactMap { entry in
-            guard let problem = Self.problem(of: entry, owners: owners, network) else { return nil }
+            guard let problem = Self.problem(of: entry, with: joining + members, of: size, network) else { return nil }
+            let known = Self.problem(of: entry, with: members, of: members.count, network)
             return Finding(
-                running.entries.contains(entry) ? .warns : .blocks, .addressConflict,
+                running.entries.contains(entry) && problem == known ? .warns : .blocks, .addressConflict,
                 message: "the LoadBalancer addresses \"\(entry)\" \(problem)",
                 remedy: "name free addresses of the site's network, such as 192.0.2.20-192.0.2.29 or 192.0.2.20/32")
         }
     }
 
     private static func problem(
-        of entry: String, owners: [(address: String?, name: String)], _ network: NetworkSpec
+        of entry: String, with hosts: [EdgeHost], of size: Int, _ network: NetworkSpec
     ) -> String? {
         guard let contains = membership(in: entry) else { return "are not an ascending range or a CIDR block" }
-        for owner in owners {
+        var owners: [(address: String?, name: String)] = hosts.map { ($0.address, $0.name) }
+        owners.append((network.controlPlaneEndpoint?.host, "the API server"))
+        // A single host answers for all addresses anyway.
+        for owner in owners where size != 1 {
             guard let address = IPAddress(owner.address ?? ""), contains(address) else { continue }
             return "include \(address), which is the address of \(owner.name)"
         }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The addresses for load balancers")
 struct LoadBalancerAddressesTests {
-    private func findings(_ entry: String, hosts: [String] = ["a", "b"], isRunning: Bool = false) -> [Finding] {
+    private func findings(_ entry: String, hosts: [String] = ["a", "b"], members: [String] = []) -> [Finding] {
         var pool = Unstructured(json: ["apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool"])
         pool.json["spec", "addresses"] = JSONValue([entry])
         var fixture = RevisionFixture()
@@ -12,10 +12,14 @@ struct LoadBalancerAddressesTests {
         var cluster = EdgeCluster(namespace: "default", name: "berlin")
         cluster.pools = [HostPool(name: "control-plane", role: .controlPlane, hosts: hosts)]
         cluster.json["spec", "network"] = ["controlPlaneEndpoint": ["host": "192.0.2.10"], "podCIDR": "10.1.0.0/16"]
-        var host = EdgeHost(name: "a")
-        host.address = "192.0.2.101"
-        let running = LoadBalancerAddresses(of: isRunning ? fixture.revision : nil)
-        return LoadBalancerAddresses(of: fixture.revision).findings(in: cluster, hosts: [host], after: running)
+        let registered = hosts.enumerated().map { index, name in
+            var host = EdgeHost(name: name)
+            host.address = "192.0.2.\(101 + index)"
+            host.consumerCluster = members.contains(name) ? cluster.name : nil
+            return host
+        }
+        let running = LoadBalancerAddresses(of: members.isEmpty ? nil : fixture.revision)
+        return LoadBalancerAddresses(of: fixture.revision).findings(in: cluster, hosts: registered, after: running)
     }
 
     @Test(
@@ -34,7 +38,13 @@ struct LoadBalancerAddressesTests {
     func refuses(entry: String, reason: String) throws {
         let finding = try #require(findings(entry).first)
         #expect(finding.severity == .blocks && finding.message.contains(reason))
-        #expect(findings(entry, isRunning: true).first?.severity == .warns)
+        #expect(findings(entry, members: ["a", "b"]).first?.severity == .warns)
+    }
+
+    @Test("A host cannot join if that makes a conflict")
+    func joining() {
+        #expect(findings("192.0.2.103/32", hosts: ["a", "b", "c"], members: ["a", "b"]).first?.severity == .blocks)
+        #expect(findings("192.0.2.101/32", members: ["a"]).first?.severity == .blocks)
     }
 
     @Test("A single host may give its own address to Services")
