@@ -74,7 +74,6 @@ enum SystemFiles {
         SystemFile("/etc/systemd/system/emergency.service.d/restart.conf", PackageResources.emergency_conf),
         SystemFile(
             "/etc/systemd/system/systemd-networkd-wait-online.service.d/any.conf", PackageResources.wait_online_conf),
-        SystemFile("/etc/systemd/system/var.mount.d/early.conf", PackageResources.early_mount_conf),
         SystemFile("/etc/systemd/system/var-lib-corbel.mount.d/early.conf", PackageResources.early_mount_conf),
         SystemFile(
             #"/etc/systemd/system/run-corbel\x2dkubernetes-.mount.d/early.conf"#, PackageResources.early_mount_conf),
