@@ -94,6 +94,8 @@ qualify: $(if $(COLD),clean) install-roots ## every suite on one commit, with a 
 NEEDS.libvirt := libvirt machines
 NEEDS.vm-worker := machines
 NEEDS.vm-control-plane := machines
+NEEDS.quickstart := site
+NEEDS.packages := kubectl
 NEEDS.snapshots := s3
 NEEDS.disaster := s3
 NEEDS.terraform := tofu
@@ -157,7 +159,7 @@ provider-test: install-providers debug-tests ## the providers against libvirt an
 store-test-long: debug-tests ## kills a hub two hundred times in the middle of writes
 	CORBEL_KILLS=200 $(SWIFT_TESTS) --filter '^ServeTests\.KillTests/writes'
 
-BUILD_IMAGE := $(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; print(systems.system("2.0.0", recipe="debian-12").image)'
+BUILD_IMAGE := $(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; print(systems.system("2.0.0", recipe="debian-13").image)'
 
 scan: install-scan $(if $(IMAGE),,install-scenarios debug-programs) ## scans an OS image with Lynis; IMAGE=FILE names one
 	@mkdir -p .build/scan
@@ -246,8 +248,8 @@ golden: debug-tests ## regenerates the configuration that each distribution give
 kubernetes-schemas: install-test ## regenerates the schemas of built-in kinds, after a change of the tests' Kubernetes
 	Tools/python -m corbel_dev.kubernetes_schemas
 
-root: install-roots ## prints a root tree of RECIPE=debian-12 for `corbel image build --from`, without a container engine
-	@$(AS_ROOT) Tools/python -m corbel_dev.lab.roots '$(or $(RECIPE),debian-12)'
+root: install-roots ## prints a root tree of RECIPE=debian-13 for `corbel image build --from`, without a container engine
+	@$(AS_ROOT) Tools/python -m corbel_dev.lab.roots '$(or $(RECIPE),debian-13)'
 
 clean: ## removes all that was built or downloaded in this checkout
 	$(if $(wildcard .build/lab corbel-demo),$(SUDO)) rm -rf --one-file-system .build bin dist corbel-demo
@@ -270,11 +272,18 @@ build: install-build install-helm ## release binaries in bin/: corbel, corbel-ag
 	    objcopy --strip-all --add-gnu-debuglink bin/symbols/$$program.debug .build/release/$$program bin/$$program; \
 	done
 
+versions: install-versions ## raises packaging/versions.json to upstream's last patches, and records their digests
+	Tools/python -m corbel_dev.upstream refresh
+	$(MAKE) reference
+
 # The Ed25519 key that signs a release.
 SIGNING_KEY ?= $(HOME)/.config/corbel/signing.key
 
+# A test's release needs neither upstream's servers nor supported versions.
+release: export IS_RELEASE = 1
 release: ## an archive, Debian packages, an OCI image, SBOMs and signed checksums in dist/; STARTER=1 adds the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
+	$(if $(IS_RELEASE),Tools/python -m corbel_dev.upstream check)
 	$(MAKE) signing-key build docs
 	packaging/build-archive
 	$(MAKE) hub-packages sboms
@@ -307,7 +316,7 @@ hub-packages: install-release
 
 release-test: ## makes a release with a key for tests, then checks it and runs the hub from its package and its image
 	mkdir -p .build; openssl genpkey -algorithm ed25519 -out .build/test-release.key
-	$(MAKE) release SIGNING_KEY=.build/test-release.key
+	$(MAKE) release IS_RELEASE= SIGNING_KEY=.build/test-release.key
 	$(AS_ROOT) Tests/System/release/check dist
 
 ##@ Benchmarks

@@ -15,11 +15,14 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
+from ..versions import VERSIONS
 from .cache import CACHE, cached, sha256
 from .shell import ARCHITECTURE, LabError, run
 
-KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or "1.33.4"
-NEXT_KUBERNETES = "1.34.3"
+CONTENT = Path(os.environ["CONTENT"]).absolute() if os.environ.get("CONTENT") else None
+PACKAGED = VERSIONS.packaged
+KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or PACKAGED["kubernetes"]["version"]
+NEXT_KUBERNETES = PACKAGED["next-kubernetes"]["version"]
 KUBERNETES_PROGRAMS = [
     "kubeadm",
     "kubelet",
@@ -32,15 +35,21 @@ KUBERNETES_PROGRAMS = [
 RUNTIME_PROGRAMS = ["containerd", "containerd-shim-runc-v2", "runc"]
 KUBERNETES_RELEASES = "https://dl.k8s.io/release"
 COREDNS_RELEASES = "https://github.com/coredns/coredns/releases/download"
-# The version that kubeadm 1.33 installs, and the only one that conda-forge has.
-COREDNS = "1.12.0"
-CONDA_COREDNS = "1.8.4"
-HELM = "4.2.0"
+COREDNS = VERSIONS.version("coredns")
+CONDA_COREDNS = PACKAGED["coredns"]["version"]
+HELM = VERSIONS.version("helm")
 HELM_RELEASES = "https://get.helm.sh"
 DEBIAN_ARCHIVE = "http://deb.debian.org/debian"
 DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 # Seconds that a server may send nothing.
 DOWNLOAD_TIMEOUT = 60
+
+
+def content(path: str) -> Path:
+    """Returns a file or a directory in CONTENT. Raises LabError if there is none."""
+    if not CONTENT or not (CONTENT / path).exists():
+        raise LabError(f"CONTENT={CONTENT or 'DIR'} must have {path}: see docs/development/lab.md")
+    return CONTENT / path
 
 
 def kubernetes(version: str = KUBERNETES) -> Path:
@@ -58,6 +67,23 @@ def kubernetes(version: str = KUBERNETES) -> Path:
             (directory / name).chmod(0o755)
 
     return cached(CACHE / "programs" / f"kubernetes-{version}", build)
+
+
+def kubectl() -> Path:
+    """Returns a directory with the `kubectl` of Corbel's package: upstream's in a release, and Debian's in a test."""
+    if os.environ.get("IS_RELEASE"):
+
+        def download(directory: Path):
+            download_verified(VERSIONS.files("kubernetes", ARCHITECTURE)["kubectl"], directory / "kubectl")
+
+        return cached(CACHE / "programs" / f"upstream-kubectl-{VERSIONS.version('kubernetes')}", download)
+
+    def build(directory: Path):
+        with tempfile.TemporaryDirectory(dir=directory) as root:
+            unpack_debian(PACKAGED["kubectl"]["from"], ["kubectl"], Path(root), dependencies=False)
+            shutil.copy(Path(root, "usr/bin/kubectl"), directory)
+
+    return cached(CACHE / "programs" / f"kubectl-{PACKAGED['kubectl']['version']}", build)
 
 
 def coredns() -> Path:
@@ -84,7 +110,9 @@ def helm() -> Path:
     def build(directory: Path):
         mirror = os.environ.get("CORBEL_HELM_MIRROR")
         if not mirror and shutil.which("micromamba"):
-            _install_from_conda([f"kubernetes-helm=={HELM}"], ["helm"], directory, with_licenses=True)
+            _install_from_conda(
+                [f"kubernetes-helm=={PACKAGED['helm']['version']}"], ["helm"], directory, with_licenses=True
+            )
             return
         archive = directory / f"helm-v{HELM}-linux-{ARCHITECTURE}.tar.gz"
         download_verified(f"{mirror or HELM_RELEASES}/{archive.name}", archive)
@@ -105,7 +133,7 @@ def etcd() -> Path:
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
-            unpack_debian("trixie", ["etcd-server", "etcd-client"], Path(root), dependencies=False)
+            unpack_debian(PACKAGED["etcd"]["from"], ["etcd-server", "etcd-client"], Path(root), dependencies=False)
             for name in ["etcd", "etcdctl", "etcdutl"]:
                 shutil.copy(Path(root, "usr/bin", name), directory)
 
@@ -123,8 +151,8 @@ def runtime() -> Path:
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
-            for suite, package in [("forky", "containerd"), ("bookworm", "runc")]:
-                unpack_debian(suite, [package], Path(root), dependencies=False)
+            for package in ["containerd", "runc"]:
+                unpack_debian(PACKAGED[package]["from"], [package], Path(root), dependencies=False)
             for name in RUNTIME_PROGRAMS:
                 shutil.copy(Path(root, "usr/bin", name), directory)
 
@@ -248,16 +276,20 @@ def _install_from_conda(packages: list[str], names: list[str], directory: Path, 
             )
 
 
-def download_verified(url: str, file: Path):
-    """Downloads a file, and compares it with the checksum that is published beside it."""
-    _download(f"{url}.sha256", file)
-    expected = file.read_text(errors="replace").strip().partition(" ")[0]
+def download_verified(url: str, file: Path, checksums: str | None = None):
+    """Downloads a file, and compares it with its recorded checksum, or else with those at the URL `checksums`, which by
+    default is beside the file."""
+    source = "packaging/versions.json"
+    expected = VERSIONS.digests.get(url, "").removeprefix("sha256:")
+    if not expected:
+        source = checksums or f"{url}.sha256"
+        _download(source, file)
+        expected = file.read_text(errors="replace")
     _download(url, file)
     actual = sha256(file)
-    if actual != expected:
+    if actual not in expected.split():
         raise LabError(
-            f"{url} has the SHA-256 checksum {actual}, but {url}.sha256 says {expected[:64]}. "
-            "Try again, or use another mirror."
+            f"{url} has the SHA-256 checksum {actual}, which {source} does not list. Try again, or use another mirror."
         )
 
 
@@ -279,9 +311,10 @@ def main():
     parser = argparse.ArgumentParser(description="Gets programs, and prints the directory that contains them.")
     programs = parser.add_subparsers(required=True, metavar="PROGRAM")
     command = programs.add_parser("kubernetes", help=", ".join(KUBERNETES_PROGRAMS))
-    command.add_argument("version", nargs="?", default=KUBERNETES)
+    command.add_argument("version", nargs="?", default=NEXT_KUBERNETES)
     command.set_defaults(get=lambda options: kubernetes(options.version))
     programs.add_parser("coredns", help="coredns").set_defaults(get=lambda _: coredns())
+    programs.add_parser("kubectl", help="kubectl").set_defaults(get=lambda _: kubectl())
     programs.add_parser("helm", help="helm").set_defaults(get=lambda _: helm())
     programs.add_parser("etcd", help="etcd, etcdctl, etcdutl").set_defaults(get=lambda _: etcd())
     programs.add_parser("web-libraries", help="xterm.js, Chart.js, noVNC").set_defaults(get=lambda _: web_libraries())

@@ -10,12 +10,12 @@ from urllib.request import urlopen
 from corbel_dev.lab import containers, systems
 from corbel_dev.lab.hub import Hub
 from corbel_dev.lab.lab import FIRST_VERSION, PACKS
+from corbel_dev.lab.programs import CONTENT, content
 from corbel_dev.lab.shell import LabError
 
 from . import profiles
 
 FILE = "site.tar"
-CONTENT = Path(os.environ["CONTENT"]) if os.environ.get("CONTENT") else None
 SNAPSHOTTER = "8.3.0"
 SNAPSHOT_CRDS = [
     f"https://raw.githubusercontent.com/kubernetes-csi/external-snapshotter/v{SNAPSHOTTER}/client/config/crd/"
@@ -113,12 +113,6 @@ def _snapshot_crds() -> str:
             f"cannot download the CRDs of volume snapshots: {error}. Without access to the internet, "
             "set CONTENT=DIR: see docs/development/lab.md"
         ) from None
-
-
-def content(path: str) -> Path:
-    if not (CONTENT / path).exists():
-        raise LabError(f"CONTENT={CONTENT} lacks {path}: see docs/development/lab.md")
-    return CONTENT / path
 
 
 def _free_port() -> int:
