@@ -11,6 +11,7 @@ RUN mkdir /etc/lvm-build && echo 'devices { global_filter = ["r|.*|"] }' > /etc/
 RUN sed -i -e 's/^Components: main$/& non-free-firmware/' -e "s|http://deb.debian.org|$DEBIAN_MIRROR|" \
         /etc/apt/sources.list.d/debian.sources \
     && apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
     && DEBIAN_FRONTEND=noninteractive LVM_SYSTEM_DIR=/etc/lvm-build apt-get install --yes --no-install-recommends \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)(-$(dpkg --print-architecture))?\$" /usr/share/corbel/debian-packages \
             | cut -d ' ' -f 1 | sed "s/ARCH/$(dpkg --print-architecture)/") \

@@ -23,13 +23,16 @@ public enum SupportMatrix {
         /// Words in the name of the CNI layer's pack.
         public var networks = ["bridge", "calico", "flannel", "cilium"]
         /// The same for the CSI layer, which a cluster need not have.
-        public var storage = ["rook-ceph", "longhorn", "portworx"]
+        public var storage = ["local-path", "rook-ceph", "longhorn", "portworx"]
         public var architectures: [Architecture] = [.amd64, .arm64]
         public var includesAgentMode = true
     }
 
     /// The first row that matches applies.
     public static let rows: [Row] = [
+        Row(
+            level: .tested, distribution: .kubeadm, minors: 36...36, systems: ["debian-13"], networks: ["cilium"],
+            storage: ["local-path"], architectures: [.amd64], includesAgentMode: false),
         Row(
             level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64]),

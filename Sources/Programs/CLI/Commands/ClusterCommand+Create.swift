@@ -14,10 +14,11 @@ extension ClusterCommand {
             discussion: """
                 The first three hosts form the control plane, or the first one if there are fewer. The other hosts \
                 become workers. All hosts run workloads. You cannot change the endpoint and the address ranges later.
-                  corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10
+                  corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10 \\
+                    --set loadBalancerAddresses=192.0.2.20-192.0.2.29
                   corbel cluster create kiosk --hosts d --profile tills --set lanes=2
                   corbel cluster create shop-2 --template shop --hosts e,f,g \\
-                    --endpoint 192.0.2.20
+                    --endpoint 192.0.2.30
                   corbel cluster create shop-3 --hosts h --print > shop-3.yaml
                 """)
 

@@ -13,7 +13,8 @@ struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster", abstract: "Create, change, inspect and recover clusters.",
         discussion: """
-              corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10
+              corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10 \\
+                --set loadBalancerAddresses=192.0.2.20-192.0.2.29
               corbel cluster list
             """,
         subcommands: [

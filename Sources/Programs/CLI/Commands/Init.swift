@@ -19,8 +19,9 @@ struct Init: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Fill a project with everything that its first cluster needs.",
         discussion: """
-            The project gets an installer, an OS image with Debian, Kubernetes with its images, a pod network, and \
-            the profile `starter`. The command builds them from their makers' releases, which needs root and internet \
+            The project gets an installer, an OS image with Debian, Kubernetes with its images, and the profile \
+            `starter` with a pod network (Cilium), local volumes, load balancers (MetalLB) and an ingress controller \
+            (Traefik). The command builds them from upstream's releases, which needs root and internet \
             access, or mirrors. With --from, it takes them from a release's starter bundle, and needs neither.
 
             The command also creates the key that signs your own images, in ~/.config/corbel/signing.key. After an \
@@ -178,7 +179,8 @@ struct Init: TerminalCommand {
             1. Download an installer, and boot each machine from it:
                  corbel installer download --out corbel.iso\(project)
             2. Create a cluster of the hosts that `corbel host list` shows:
-                 corbel cluster create NAME --hosts HOST,HOST,HOST --endpoint FREE-ADDRESS\(project)
+                 corbel cluster create NAME --hosts HOST,HOST,HOST --endpoint FREE-ADDRESS \\
+                   --set loadBalancerAddresses=FIRST-LAST\(project)
 
             Keep a copy of \(context.signingKeyPath ?? "") on another machine: hosts accept no update without it.
 
@@ -208,9 +210,12 @@ struct StarterSources: ParsableArguments, Sendable {
     var kubernetesValues: String?
 
     @Option(
-        help: ArgumentHelp("The manifests of a pod network, in place of Flannel.", valueName: "file"),
+        help: ArgumentHelp("The manifests of a pod network, in place of Cilium.", valueName: "file"),
         completion: .file())
     var podNetwork: String?
+
+    @Flag(help: "Also add the profile `monitoring`, with Prometheus, Alertmanager and Grafana.")
+    var monitoring = false
 
     @Option(
         help: ArgumentHelp("A server that has https://HOST/PATH at URL/HOST/PATH, for all downloads.", valueName: "url")
@@ -228,14 +233,14 @@ struct StarterSources: ParsableArguments, Sendable {
     var variables: [String: String] {
         [
             "STARTER_KUBERNETES": kubernetesVersion, "STARTER_KUBERNETES_VALUES": kubernetesValues,
-            "STARTER_POD_NETWORK": podNetwork, "STARTER_MIRROR": mirror,
+            "STARTER_POD_NETWORK": podNetwork, "STARTER_MONITORING": monitoring ? "yes" : nil, "STARTER_MIRROR": mirror,
             "STARTER_REGISTRY_MIRROR": registryMirror, "STARTER_DEBIAN_MIRROR": debianMirror,
         ].compactMapValues(\.self)
     }
 
     func validate() throws {
         if let version = kubernetesVersion, version.wholeMatch(of: #/1\.\d+\.\d+/#) == nil {
-            throw ValidationError("--kubernetes-version: \"\(version)\" is not a version such as 1.34.3")
+            throw ValidationError("--kubernetes-version: \"\(version)\" is not a version such as 1.36.2")
         }
         for case (let option, let url?) in [("--mirror", mirror), ("--debian-mirror", debianMirror)]
         where url.wholeMatch(of: #/(https?|file)://[^\s|@]+/#) == nil {

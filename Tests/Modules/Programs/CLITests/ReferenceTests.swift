@@ -56,7 +56,14 @@ struct ReferenceTests {
 
     @Test("The support matrix matches its table")
     func supportMatrixIsCurrent() throws {
-        try compare(SupportReference.blocks, with: "docs/reference/support-matrix.md")
+        let text = try String(contentsOfFile: "\(packageDirectory)/packaging/versions.json", encoding: .utf8)
+        let defaults = try #require(try JSONValue(parsing: text)["defaults"])
+        try compare(
+            SupportReference.blocks + SupportReference.section(of: defaults), with: "docs/reference/support-matrix.md")
+
+        let minor = SemanticVersion(defaults["kubernetes", "version"]?.stringValue ?? "")?.minor
+        let release = try #require(KubernetesRelease.all.first { $0.minor == minor })
+        #expect(defaults["kubernetes", "endOfLife"]?.stringValue == release.endOfLife)
     }
 
     private func compare(_ blocks: [String], with page: String) throws {
@@ -203,6 +210,18 @@ private enum SupportReference {
             table(["Kubernetes", "End of life", "Recommended containerd"], releases), "## Providers",
             table(["Level", "Provider", "Its tests use"], providers),
         ]
+    }
+
+    static func section(of defaults: JSONValue) -> [String] {
+        let rows = (defaults.objectValue ?? [:]).sorted { $0.key < $1.key }.map { name, component -> [String] in
+            [name, component["version"]?.stringValue ?? "", component["endOfLife"]?.stringValue ?? "not announced"]
+        }
+        let introduction = """
+            `corbel init` installs these versions, which [`packaging/versions.json`](../development/versions.md) names.
+            The tests have run [other builds of them](../development/lab.md#the-first-site) than upstream's: Kubernetes
+            1.36 had OpenShift's patches. Kubernetes 1.29 to 1.34 were conda-forge's builds of upstream's source.
+            """
+        return ["## Default versions", introduction, table(["Component", "Version", "End of life"], rows)]
     }
 
     private static func cells(_ row: SupportMatrix.Row) -> [String] {
