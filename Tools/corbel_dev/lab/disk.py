@@ -75,13 +75,13 @@ class Disk:
             slot.seek(-len(labels), os.SEEK_END)
             slot.write(labels)
 
-    def _create_data(self, files: dict[str, str]):
+    def _create_data(self, files: dict[str, str], size: int = DATA_SIZE):
         tree = self.directory / "data"
         for name, text in files.items():
             (tree / name).parent.mkdir(parents=True, exist_ok=True)
             (tree / name).write_text(text)
         self.data.touch(mode=0o600)
-        run("mke2fs", "-q", "-t", "ext4", "-E", "lazy_journal_init", "-d", tree, self.data, f"{DATA_SIZE // MIB}M")
+        run("mke2fs", "-q", "-t", "ext4", "-E", "lazy_journal_init", "-d", tree, self.data, f"{size // MIB}M")
         shutil.rmtree(tree)
 
     def _create_boot_loader(self):
@@ -102,10 +102,10 @@ class Disk:
 class PlainDisk(Disk):
     """One writable file system with an ordinary Debian, for agent mode."""
 
-    def install(self, files: dict[str, str]):
+    def install(self, files: dict[str, str], recipe: str, size: int):
         (self.directory / "root").mkdir(parents=True)
-        write_plain_root(self.directory / "data", files)
-        self._create_data({})
+        write_plain_root(self.directory / "data", files, recipe)
+        self._create_data({}, size)
 
     def choose_slot(self) -> str:
         return "-"

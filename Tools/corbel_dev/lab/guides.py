@@ -10,18 +10,18 @@ from .shell import PROJECT
 BLOCK = re.compile(r'^( *)```(\w+)(?: title="(.*)")?\n(.*?)^\1```', re.DOTALL | re.MULTILINE)
 
 
-def blocks(guide: str) -> list[tuple[str, str, str]]:
-    """Returns the language, the file name and the text of each block in the section Steps of a guide."""
-    text = (PROJECT / f"docs/how-to/{guide}.md").read_text().partition("\n## Steps\n")[2].partition("\n## ")[0]
+def blocks(guide: str, section: str = "Steps") -> list[tuple[str, str, str]]:
+    """Returns the language, the file name and the text of each block in a section of a guide."""
+    text = (PROJECT / f"docs/how-to/{guide}.md").read_text().partition(f"\n## {section}\n")[2].partition("\n## ")[0]
     return [(language, title, textwrap.dedent(body)) for _, language, title, body in BLOCK.findall(text)]
 
 
-def follow(guide: str, directory: Path, run: Callable[[list[str]], str]) -> str:
+def follow(guide: str, directory: Path, run: Callable[[list[str]], str], section: str = "Steps") -> str:
     """Writes the guide's files into `directory`, runs its commands there in one shell, and returns their output.
 
     A line of expected output that reports on an object, such as `pack.corbel.dev/web created`, must have been printed.
     `run` runs a command in `directory`, and returns all that it prints."""
-    steps = blocks(guide)
+    steps = blocks(guide, section)
     script = [
         f"cat > {title} << 'END OF FILE'\n{text}END OF FILE\n" if title else text
         for language, title, text in steps

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from . import cgroups, distribution, network, systems
 from .api import API, field, name
-from .disk import PlainDisk
+from .disk import DATA_SIZE, PlainDisk
 from .host import Host
 from .hub import Hub
 from .shell import LabError
@@ -35,6 +35,8 @@ class Lab:
         self.directory = directory
         self.hub = Hub(directory, hub_port)
         self.hosts: dict[str, Host] = {}
+        #: The machines that belong to no cluster.
+        self._servers: list[Host] = []
         #: The cluster's API at its virtual IP, after `connect`.
         self.site: API | None = None
         #: Further fields of `agent.json`, for new hosts without user data.
@@ -46,7 +48,7 @@ class Lab:
         return self
 
     def __exit__(self, *_):
-        for host in self.hosts.values():
+        for host in [*self.hosts.values(), *self._servers]:
             host.cut_power()
             host.disk.remove()
         self.hub.kill()
@@ -70,15 +72,18 @@ class Lab:
         token: str | None = None,
         user_data: dict | None = None,
         trusted_key: Path | None = None,
+        settings: dict[str, str] | None = None,
     ) -> Host:
         """Switches on a new host, by default with the first OS image and a new token. It registers by itself.
 
-        With `user_data`, it configures itself from that instead, as after an installation."""
+        With `user_data`, it configures itself from that instead, as after an installation. `settings` are files in
+        `etc/` that it has with any OS image."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
         files = {"user-data.json": json.dumps(user_data)} if user_data else self._files(host, token)
         if trusted_key:
             files["trusted-keys/lab.pem"] = trusted_key.read_text()
+        files |= {f"machine/{path}": text for path, text in (settings or {}).items()}
         files["machine/etc/hostname"] = field(user_data or {}, "corbel", "name", default=host.name) + "\n"
         files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
         host.disk.create(system or systems.system(FIRST_VERSION), files)
@@ -89,13 +94,20 @@ class Lab:
         """Switches on a machine with an ordinary Debian, on which Corbel is not installed."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
+        return self._start_debian(host, {}, "lab", DATA_SIZE)
+
+    def add_hub_machine(self, files: dict[str, str]) -> Host:
+        """Switches on a minimal Debian 13 with these files, and with the disk that the guides ask of a hub."""
+        self._servers.append(Host(network.HUB_MACHINE, self.directory, self._groups))
+        return self._start_debian(self._servers[-1], files, "hub", 3 * DATA_SIZE)
+
+    def _start_debian(self, host: Host, files: dict[str, str], recipe: str, size: int) -> Host:
+        own = {
+            "etc/hostname": "debian\n",
+            "etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
+        }
         host.disk = PlainDisk(host.directory)
-        host.disk.install(
-            {
-                "etc/hostname": "debian\n",
-                "etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
-            }
-        )
+        host.disk.install(own | files, recipe, size)
         host.power_on()
         return host
 
@@ -195,7 +207,7 @@ class Lab:
 
     def save_logs(self, with_objects: bool = True):
         """Adds the hosts' journals, and the objects of hub and site, to the logs in the lab's directory."""
-        for host in list(self.hosts.values()):
+        for host in [*self.hosts.values(), *self._servers]:
             host.save_logs()
         if not with_objects:
             return

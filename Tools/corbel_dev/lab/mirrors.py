@@ -1,97 +1,74 @@
-"""Local mirrors with everything that `corbel init` downloads, for a lab that has no route to the internet.
+"""Mirrors in the lab's network with all that `apt-get` and `corbel init` download for a first site.
 
-They have the layout of the makers' servers, but the lab's own programs and container images."""
+They have the layout of upstream's servers, with Debian's packages and with the files of CONTENT. Each file has the name
+of its own version."""
 
 import json
-import os
-import re
 import shutil
 import subprocess
 import tarfile
 import tempfile
-import textwrap
 import urllib.request
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from . import containers, programs, roots, systems
+from ..versions import Versions
+from . import network, programs, roots
 from .cache import CACHE, cached, fingerprint, sha256
-from .lab import PACKS, wait_until
-from .shell import ARCHITECTURE, PROJECT, LabError, run
+from .lab import wait_until
+from .shell import ARCHITECTURE, LabError, run
 
-STARTER = PROJECT / "packaging/starter"
-FILES, REGISTRY = "127.0.0.1:8081", "127.0.0.1:8082"
-BASE_IMAGE = "docker.io/library/debian:bookworm-slim"
+FILES = f"{network.HUB_ADDRESS}:8081"
+REGISTRY = f"{network.HUB_ADDRESS}:8082"
+OPTIONS = ["--mirror", f"http://{FILES}", "--debian-mirror", f"http://{FILES}", "--registry-mirror", REGISTRY]
+HUB_NAME = "hub.example.com"
+SUITE = "trixie"
 # As in the official image, except that the mirror is not signed.
-APT_SOURCES = "Types: deb\nURIs: http://deb.debian.org/debian\nSuites: bookworm\nComponents: main\nTrusted: yes\n"
+APT_SOURCES = f"Types: deb\nURIs: http://deb.debian.org/debian\nSuites: {SUITE}\nComponents: main\nTrusted: yes\n"
+# What DHCP would tell a machine.
+NAME_SERVER = {"etc/systemd/resolved.conf.d/site.conf": f"[Resolve]\nDNS={network.HUB_ADDRESS}\n"}
+CLIENT_FILES = NAME_SERVER | {
+    "etc/apt/sources.list": f"deb [trusted=yes] http://{FILES}/debian {SUITE} main\n",
+    # In place of the settings with which the root was bootstrapped.
+    "etc/apt/apt.conf.d/99mmdebstrap": "",
+    # Buildah would raise these limits, which needs CAP_SYS_RESOURCE.
+    "etc/containers/containers.conf": '[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n',
+    "etc/containers/registries.conf.d/lab.conf": f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n',
+}
 
 
-def prepare(directory: Path):
-    """Fills a directory for `serving`. It needs the network."""
+def prepare(directory: Path, versions: Versions, packages: list[str]):
+    """Fills a directory for `serving`, with these Debian packages besides the recipes'. It needs the network."""
     files = directory / "files"
     files.mkdir(parents=True)
-    (files / "debian").symlink_to(_debian_archive())
-    _write_releases(files)
+    _write_releases(files, versions)
+    (files / "debian").symlink_to(_debian_archive(packages))
     (directory / "base").symlink_to(_base_image())
     (directory / "registry").symlink_to(_registry())
-    containers.archives(programs.KUBERNETES)
+    roots.root("hub")
 
 
 @contextmanager
-def serving(directory: Path) -> Iterator[tuple[list[str], dict[str, str]]]:
-    """Serves the mirrors on loopback. Yields the options of `corbel init` that use them, and its environment."""
+def serving(directory: Path, versions: Versions) -> Iterator[None]:
+    """Serves the mirrors, and a DNS in which `HUB_NAME` is the machine of the hub."""
+    storage = {"filesystem": {"rootdirectory": str(directory / "blobs")}}
     (directory / "registry.yaml").write_text(
-        json.dumps(
-            {
-                "version": "0.1",
-                "http": {"addr": REGISTRY},
-                "storage": {"filesystem": {"rootdirectory": str(directory / "blobs")}},
-            }
-        )
+        json.dumps({"version": "0.1", "http": {"addr": REGISTRY}, "storage": storage})
     )
-    home = directory / "home"
-    (home / ".config/containers").mkdir(parents=True)
-    (home / ".config/containers/registries.conf").write_text(
-        f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n'
-    )
-    (directory / "storage.conf").write_text(
-        f'[storage]\ndriver = "overlay"\ngraphroot = "{directory}/storage"\nrunroot = "{directory}/run"\n'
-    )
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")} | {
-        "HOME": str(home),
-        "CONTAINERS_STORAGE_CONF": str(directory / "storage.conf"),
-        "no_proxy": "127.0.0.1",
-    }
-    manifests = (PACKS / "bridge.yaml").read_text().partition("content: |\n")[2]
-    (directory / "pod-network.yaml").write_text(textwrap.dedent(manifests))
+    record = f"--host-record={HUB_NAME},{network.host_address(network.HUB_MACHINE)}"
     servers = [
+        ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/", record],
         ["python3", "-m", "http.server", "--bind", *FILES.split(":"), "--directory", directory / "files"],
         [directory / "registry/usr/bin/docker-registry", "serve", directory / "registry.yaml"],
     ]
     with ExitStack() as stack, open(directory / "servers.log", "w") as log:
-        for command, address in zip(servers, [FILES, REGISTRY]):
+        for command in servers:
             stack.callback(subprocess.Popen(command, stdout=log, stderr=log).kill)
-            if not wait_until(lambda: (_responds(address), ""), 60)[0]:
-                raise LabError(f"the mirror at {address} did not start: see {log.name}")
-        _push_images(directory)
-        yield (
-            [
-                "--mirror",
-                f"http://{FILES}",
-                "--debian-mirror",
-                f"http://{FILES}",
-                "--registry-mirror",
-                REGISTRY,
-                "--kubernetes-version",
-                programs.KUBERNETES,
-                "--pod-network",
-                str(directory / "pod-network.yaml"),
-                "--kubernetes-values",
-                str(Path(__file__).with_name("kubernetes-values.yaml")),
-            ],
-            environment,
-        )
+        if not wait_until(lambda: (_responds(FILES) and _responds(REGISTRY), ""), 60)[0]:
+            raise LabError(f"the mirrors did not start: see {log.name}")
+        _fill_registry(directory, versions)
+        yield
 
 
 def _responds(address: str) -> bool:
@@ -101,60 +78,32 @@ def _responds(address: str) -> bool:
         return False
 
 
-def _kubeadm_images() -> list[str]:
-    kubeadm = programs.kubernetes() / "kubeadm"
-    return run(kubeadm, "config", "images", "list", "--kubernetes-version", programs.KUBERNETES).split()
+def _fill_registry(directory: Path, versions: Versions):
+    # skopeo takes a colon in a path for the start of a tag.
+    link = directory / "layout"
+    for name in versions.defaults:
+        for image in versions.images(name):
+            link.symlink_to(directory / "base/layout" if name == "debian" else programs.content(f"images/{image}"))
+            run("skopeo", "copy", "--quiet", "--dest-tls-verify=false", f"oci:{link}", f"docker://{REGISTRY}/{image}")
+            link.unlink()
+        if chart := versions.chart(name):
+            file = programs.content(f"packs/{name}-{versions.version(name)}.tgz")
+            run(programs.helm() / "helm", "push", "--plain-http", file, f"oci://{REGISTRY}/{chart.rpartition('/')[0]}")
 
 
-def _push_images(directory: Path):
-    common, kubernetes = containers.archives(programs.KUBERNETES)
-    etcd = containers.etcd_image_name()
-    sources = {name: f"docker-archive:{common}:{name}" for name in [etcd, containers.BRIDGE_IMAGE]}
-    for name in _kubeadm_images():
-        sources[name] = sources[etcd] if "/etcd:" in name else f"docker-archive:{kubernetes}:{name}"
-    sources[BASE_IMAGE] = f"oci:{directory}/base/layout:base"
-    for name, source in sources.items():
-        run("skopeo", "copy", "--quiet", "--dest-tls-verify=false", source, f"docker://{REGISTRY}/{name}")
-
-
-def _write_releases(files: Path):
-    versions = dict(re.findall(r"\b(containerd|runc)=([\d.]+)", (STARTER / "build").read_text()))
-    etcd = next(re.search(r":(.*)-", name)[1] for name in _kubeadm_images() if "/etcd:" in name)
-
-    def publish(path: str, sums: str, content: Path | dict[str, Path]):
-        file = files / path
-        file.parent.mkdir(parents=True, exist_ok=True)
-        if isinstance(content, Path):
-            file.symlink_to(content)
-        else:
-            with tarfile.open(file, "w:gz", compresslevel=1) as archive:
-                for name, source in content.items():
-                    archive.add(source, name)
-        file.with_name(sums).write_text(f"{sha256(file)}  {file.name}\n")
-
-    for name in ["kubeadm", "kubelet", "kubectl"]:
-        publish(
-            f"dl.k8s.io/release/v{programs.KUBERNETES}/bin/linux/{ARCHITECTURE}/{name}",
-            f"{name}.sha256",
-            programs.kubernetes() / name,
-        )
-    stem = f"etcd-v{etcd}-linux-{ARCHITECTURE}"
-    publish(
-        f"github.com/etcd-io/etcd/releases/download/v{etcd}/{stem}.tar.gz",
-        "SHA256SUMS",
-        {f"{stem}/{name}": programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]},
-    )
-    archive = f"containerd-static-{versions['containerd']}-linux-{ARCHITECTURE}.tar.gz"
-    publish(
-        f"github.com/containerd/containerd/releases/download/v{versions['containerd']}/{archive}",
-        f"{archive}.sha256sum",
-        {f"bin/{name}": programs.runtime() / name for name in ["containerd", "containerd-shim-runc-v2"]},
-    )
-    publish(
-        f"github.com/opencontainers/runc/releases/download/v{versions['runc']}/runc.{ARCHITECTURE}",
-        "runc.sha256sum",
-        programs.runtime() / "runc",
-    )
+def _write_releases(files: Path, versions: Versions):
+    for name in versions.defaults:
+        for key, url in versions.files(name, ARCHITECTURE).items():
+            source = programs.content(f"programs/{name.removesuffix('-tools')}-{versions.version(name)}")
+            file = files / url.removeprefix("https://")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            if key == "archive":
+                with tarfile.open(file, "w:gz", compresslevel=1) as archive:
+                    archive.add(source, "bin")
+            else:
+                file.symlink_to(source / key)
+            checksums = files / versions.checksum_url(name, url).removeprefix("https://")
+            checksums.write_text(f"{sha256(file)}  {file.name}\n")
 
 
 def _registry() -> Path:
@@ -164,42 +113,40 @@ def _registry() -> Path:
     )
 
 
-def _debian_archive() -> Path:
+def _debian_archive(others: list[str]) -> Path:
     """Returns a Debian archive with the packages of the recipes, and all that they depend on."""
-    packages = sorted({*roots.packages("debian-12"), *roots.packages("installer")})
+    packages = sorted({*others, *roots.packages("debian-13"), *roots.packages("installer")})
 
     def build(directory: Path):
         programs.download_debian(
-            "bookworm", packages, directory / "pool", dependencies=True, components="main non-free-firmware"
+            SUITE, packages, directory / "pool", dependencies=True, components="main non-free-firmware"
         )
         # apt keeps a package under a name with %3a, and would decode that in a URL.
         for package in list(directory.glob("pool/*%*")):
             package.rename(package.with_name(package.name.replace("%", "_")))
-        suite, lines = directory / "dists/bookworm", []
+        suite, lines = directory / "dists" / SUITE, []
         for component, index in [("main", run("dpkg-scanpackages", "pool", cwd=directory)), ("non-free-firmware", "")]:
             file = suite / component / f"binary-{ARCHITECTURE}/Packages"
             file.parent.mkdir(parents=True)
             file.write_text(index)
             lines.append(f" {sha256(file)} {file.stat().st_size} {file.relative_to(suite)}\n")
         (suite / "Release").write_text(
-            f"Codename: bookworm\nDate: {run('date', '-Ru').strip()}\nArchitectures: {ARCHITECTURE}\n"
+            f"Codename: {SUITE}\nDate: {run('date', '-Ru').strip()}\nArchitectures: {ARCHITECTURE}\n"
             f"Components: main non-free-firmware\nSHA256:\n{''.join(lines)}"
         )
 
-    return cached(CACHE / "mirrors" / f"debian-{fingerprint(*packages)}", build, replaces="debian-*")
+    return cached(CACHE / "mirrors" / f"debian-{fingerprint(SUITE, *packages)}", build, replaces="debian-*")
 
 
 def _base_image() -> Path:
-    """Returns a directory with the OCI `layout` of a minimal Debian, which has the files of the lab's hosts."""
-    files = systems.lab_files() | {
+    """Returns a directory with the OCI `layout` of a minimal Debian."""
+    files = {
         "etc/apt/sources.list.d/debian.sources": APT_SOURCES,
-        # The package of containerd must keep the lab's configuration.
-        "etc/apt/apt.conf.d/lab": 'Dpkg::Options:: "--force-confold";\n',
         "usr/sbin/policy-rc.d": "#!/bin/sh\nexit 101\n",
     }
     minimal = roots.cached_root(
         CACHE / "debian-roots",
-        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], "bookworm"],
+        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], SUITE],
     )
 
     def build(directory: Path):

@@ -11,6 +11,8 @@ BRIDGE = "site"
 # The bridge's own address. It is also the source of the tests' requests. The site has no router and no name server.
 HUB_ADDRESS = "192.0.2.1"
 VIRTUAL_IP = "192.0.2.10"
+# The number of the machine that runs the hub, in scenarios where that is not the lab itself.
+HUB_MACHINE = 90
 HUB_PORT = 7443
 API_PORT = 6443
 

@@ -21,6 +21,7 @@ SUITE = "bookworm" if int(platform.libc_ver()[1].split(".")[1]) <= 36 else "trix
 # and the lab enters them without SSH.
 TEST_RECIPES = {
     "lab": (SUITE, "base|kubernetes|san"),
+    "hub": ("trixie", "base"),
     "machines": (SUITE, "base|machine|kernel|secure-boot"),
     "neighbour": (SUITE, "base|machine|kernel|netboot"),
     "server-12": ("bookworm", "base|machine|kernel|san"),
@@ -81,7 +82,7 @@ def cached_root(cache: Path, command: list[str]) -> Path:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description="Prints the directory with the root tree of a recipe.")
-    parser.add_argument("recipe", help="such as debian-12 or installer")
+    parser.add_argument("recipe", help="such as debian-13 or installer")
     try:
         print(root(parser.parse_args().recipe))
     except LabError as error:

@@ -101,9 +101,9 @@ def lab_files() -> dict[str, str]:
     return own | {"etc/containerd/config.toml": _containerd_configuration()}
 
 
-def write_plain_root(tree: Path, files: dict[str, str]):
-    """Writes a Debian with containerd and these files, and with Corbel's programs in /root, as after a download."""
-    run("cp", "--archive", roots.root("lab"), tree)
+def write_plain_root(tree: Path, files: dict[str, str], recipe: str):
+    """Writes a Debian with these files, and with Corbel's programs in /root, as after a download."""
+    run("cp", "--archive", roots.root(recipe), tree)
     own = lab_files() | {"etc/hosts": "127.0.0.1 localhost\n", "etc/machine-id": ""}
     for path, text in (own | files).items():
         _replace(tree / path, text)
@@ -140,7 +140,8 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool, 
         tree = scratch / "tree"
         # The files are those of the cached root, so they are replaced and never written to.
         run("cp", "--archive", "--link", root, tree)
-        for path, text in lab_files().items():
+        # An image that can boot has the shipped settings. As a container, it gets the lab's files from its disk.
+        for path, text in lab_files().items() if recipe == "lab" else []:
             _replace(tree / path, text)
         if broken and hub:
             _replace(tree / "usr/lib/systemd/system/corbel-hub.service.d/20-broken.conf", BROKEN_HUB)

@@ -15,7 +15,7 @@ SYSTEMS = [emulated.OLD, emulated.NEW]
 def run(test: Scenario):
     lab, (old, new) = test.lab, (systems.system(**each) for each in SYSTEMS)
     lab.hub.publish(old)
-    control = lab.add_host(old)
+    control = lab.add_host(old, settings=systems.lab_files())
     with emulated.machine(lab, old) as console:
         test.expect("both hosts register", lambda: (len(lab.registered_hosts()) == 2, lab.registered_hosts()), 600)
         workers = {"name": "workers", "role": "worker", "hosts": [emulated.NAME]}
