@@ -15,7 +15,9 @@ jobs:
     container:
       image: swift:6.3.1-bookworm
       # The lab's hosts are namespaces with control groups and loop devices of their own.
-      options: --privileged --cgroupns=host --volume /dev:/dev --volume /lib/modules:/lib/modules:ro
+      options: >-
+        --privileged --cgroupns=host --volume /dev:/dev --volume /lib/modules:/lib/modules:ro --volume /boot:/boot:ro
+        --volume /usr/local/lib/android:/unused/android --volume /usr/share/dotnet:/unused/dotnet
     steps:
       - uses: actions/checkout@v5
         with:

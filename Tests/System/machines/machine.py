@@ -1,4 +1,4 @@
-"""A virtual machine: QEMU without KVM."""
+"""A virtual machine: QEMU, with KVM only if ACCELERATOR=kvm."""
 
 import contextlib
 import json
@@ -225,8 +225,9 @@ class Machine:
     def _command(self) -> list[str]:
         forwards = "".join(f",hostfwd=tcp:127.0.0.1:{own}-:{guest}" for guest, own in self.ports.items())
         # It never outlives the tests, however they end. Unlike q35, the machine `pc` has no watchdog of its own.
+        accelerator = os.environ.get("ACCELERATOR", "tcg,tb-size=256")
         words = f"""
-            setpriv --pdeathsig KILL qemu-system-x86_64 -machine pc,graphics=off -accel tcg,tb-size=256 -cpu Nehalem
+            setpriv --pdeathsig KILL qemu-system-x86_64 -machine pc,graphics=off -accel {accelerator} -cpu Nehalem
             -m 1024 -nodefaults -display none -smbios type=1,serial={self.serial_number} -device virtio-rng-pci
             -netdev user,id=net,ipv6=off{forwards} -serial stdio
             -chardev socket,id=qmp,path={self._shell}-monitor,abstract=on,server=on,wait=off -mon qmp,mode=control
