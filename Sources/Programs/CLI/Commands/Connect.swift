@@ -91,9 +91,10 @@ struct Connect: TerminalCommand {
 
     /// Returns a `PATH` with a kubectl that fits the cluster; `nil` if there is none.
     private func searchPath(for cluster: EdgeCluster, _ context: CommandContext) async throws -> String? {
-        guard let version = SemanticVersion(cluster.kubernetesVersion ?? "") else { return nil }
+        guard let selector = KubectlSelector(version: cluster.kubernetesVersion, environment: context.environment)
+        else { return nil }
+        let version = selector.cluster
         let cache = context.cacheDirectory.map { ["\($0)/kubectl/\(version.series)"] } ?? []
-        let selector = KubectlSelector(cluster: version, environment: context.environment)
         let path = await selector.searchPath(trying: cache + [try context.builtDirectory("kubectl")])
         if path == nil, command.first == "kubectl" {
             context.progress.event(

@@ -1,4 +1,3 @@
-import CorbelAPI
 import TestSupport
 import Testing
 
@@ -10,12 +9,12 @@ struct KubectlSelectorTests {
     private let tools = "\(packageDirectory)/.build/tools"
 
     @Test("A kubectl fits within one minor version, and the user's own comes first", arguments: 32...36)
-    func skew(minor: Int) async throws {
-        let cluster = try #require(SemanticVersion("1.\(minor).0"))
+    func skew(minor: Int) async {
+        let version = "v1.\(minor).0"
         let fits = (33...35).contains(minor)
-        let own = await KubectlSelector(cluster: cluster, environment: ["PATH": tools]).searchPath(trying: [tools])
+        let own = await KubectlSelector(version: version, environment: ["PATH": tools])?.searchPath(trying: [tools])
         #expect(own == (fits ? tools : nil))
-        let other = await KubectlSelector(cluster: cluster, environment: ["PATH": "/none"]).searchPath(trying: [tools])
+        let other = await KubectlSelector(version: version, environment: ["PATH": "/none"])?.searchPath(trying: [tools])
         #expect(other == (fits ? "\(tools):/none" : nil))
     }
 }
