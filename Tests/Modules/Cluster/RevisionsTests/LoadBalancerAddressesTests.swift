@@ -10,7 +10,7 @@ struct LoadBalancerAddressesTests {
         var fixture = RevisionFixture()
         fixture["metallb"].manifests = [pool]
         var cluster = EdgeCluster(namespace: "default", name: "berlin")
-        cluster.pools = [HostPool(name: "control-plane", role: .controlPlane, hosts: hosts)]
+        cluster.pools = [HostPool(json: ["name": "control-plane", "hosts": JSONValue(hosts)])]
         cluster.json["spec", "network"] = ["controlPlaneEndpoint": ["host": "192.0.2.10"], "podCIDR": "10.1.0.0/16"]
         let registered = hosts.enumerated().map { index, name in
             var host = EdgeHost(name: name)
