@@ -69,7 +69,7 @@ class ImageTests(unittest.TestCase):
         for recipe, suite, has_containerd in [
             ("debian-12", "bookworm", True),
             ("debian-13", "trixie", True),
-            ("installer", "bookworm", False),
+            ("installer", "trixie", False),
         ]:
             command = roots.bootstrap_command(recipe)
             packages = next(word for word in command if word.startswith("--include=")).split(",")
