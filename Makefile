@@ -283,13 +283,15 @@ SIGNING_KEY ?= $(HOME)/.config/corbel/signing.key
 release: export IS_RELEASE = 1
 release: ## an archive, Debian packages, an OCI image, SBOMs and signed checksums in dist/; STARTER=1 adds the starter bundle
 	@! git status --porcelain | grep . >&2 || { echo 'A release is made from a commit. Commit these first.' >&2; exit 1; }
-	$(if $(IS_RELEASE),Tools/python -m corbel_dev.upstream check)
-	$(MAKE) signing-key build docs
+	$(MAKE) $(if $(IS_RELEASE),supported-versions) signing-key build docs
 	packaging/build-archive
 	$(MAKE) hub-packages sboms
 	$(if $(STARTER),$(MAKE) starter-bundle)
 	cd dist; sha256sum corbel* symbols/* | tee SHA256SUMS
 	$(MAKE) signature
+
+supported-versions:
+	Tools/python -m corbel_dev.upstream check
 
 signing-key:
 	@openssl pkey -in '$(SIGNING_KEY)' -noout -text_pub 2> /dev/null | grep -q ED25519 || { \

@@ -38,8 +38,8 @@ struct NodePropagation {
         return node
     }
 
-    /// kubeadm excludes all control-plane nodes from load balancers, so MetalLB would announce nothing at a site without
-    /// workers. Its label has no value. One that has a value, or that the pool sets, is the user's and stays.
+    /// kubeadm excludes all control-plane nodes from load balancers, so MetalLB would announce nothing at a site
+    /// without workers. Its label has no value. One that has a value, or that the pool sets, is the user's and stays.
     private func setLoadBalancerExclusion(of node: inout Node) {
         let label = "node.kubernetes.io/exclude-from-external-load-balancers"
         guard pool.role == .controlPlane, pool.witness != node.name, pool.labels[label] == nil else { return }
