@@ -11,15 +11,17 @@ SOURCES = PROJECT / "Sources"
 
 
 def main():
+    # The PATH may have the tools of another LLVM, which cannot read these profiles.
+    tools = Path(json.loads(run("swiftc", "-print-target-info"))["paths"]["runtimeResourcePath"]).parents[1] / "bin"
     profile = FOLDER / "merged.profdata"
     # A program that a test kills may leave half a profile.
-    run("llvm-profdata", "merge", "--failure-mode=all", "--output", profile, FOLDER / "profiles")
+    run(tools / "llvm-profdata", "merge", "--failure-mode=all", "--output", profile, FOLDER / "profiles")
     # The program of the tests contains every module.
     inputs = [FOLDER / "debug/corbelPackageTests.xctest", f"--instr-profile={profile}", "--sources", SOURCES]
-    run("llvm-cov", "show", "--format=html", f"--output-dir={FOLDER / 'html'}", *inputs)
+    run(tools / "llvm-cov", "show", "--format=html", f"--output-dir={FOLDER / 'html'}", *inputs)
     lines = Counter()
     covered = Counter()
-    for file in json.loads(run("llvm-cov", "export", "--summary-only", *inputs))["data"][0]["files"]:
+    for file in json.loads(run(tools / "llvm-cov", "export", "--summary-only", *inputs))["data"][0]["files"]:
         module = "/".join(Path(file["filename"]).relative_to(SOURCES).parts[:2])
         for name in [module, "total"]:
             lines[name] += file["summary"]["lines"]["count"]
