@@ -10,13 +10,9 @@ struct KubectlSelector {
 
     /// - Parameter version: As Kubernetes reports it, such as `v1.36.2` or `v1.33.6+k3s1`.
     init?(version: String?, environment: [String: String]) {
-        guard let cluster = version.flatMap(Self.parse) else { return nil }
+        guard let cluster = SemanticVersion(firstIn: version ?? "") else { return nil }
         self.cluster = cluster
         self.environment = environment
-    }
-
-    private static func parse(_ text: String) -> SemanticVersion? {
-        SemanticVersion(String(text.drop { $0 == "v" }.prefix { $0.isNumber || $0 == "." }))
     }
 
     /// Returns a `PATH` whose kubectl fits: the user's own, or else that with one of `directories` in front of it.
@@ -36,6 +32,6 @@ struct KubectlSelector {
         guard let output = try? await SubprocessRunner().run(command).output,
             let text = (try? JSONValue(parsing: output))?["clientVersion", "gitVersion"]?.stringValue
         else { return nil }
-        return Self.parse(text)
+        return SemanticVersion(firstIn: text)
     }
 }
