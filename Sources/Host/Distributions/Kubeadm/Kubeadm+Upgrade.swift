@@ -126,7 +126,8 @@ extension Kubeadm {
         _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsNode: Bool
     ) throws -> [HostStep] {
         let isControlPlane = node.runsAPIServer
-        let patches = isControlPlane ? ["--patches=\(try KubeadmValues(node).initPatches)"] : []
+        let values = try KubeadmValues(node)
+        let options = (isControlPlane ? ["--patches=\(values.initPatches)"] : []) + values.ignoringPreflightErrors()
         var steps = [clearApplied] + first
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
         if isControlPlane { steps.append(publish) }
@@ -136,7 +137,7 @@ extension Kubeadm {
         if isControlPlane, !words.contains("--etcd-upgrade=false") { steps.append(checkRoomForEtcdCopy) }
         steps.append(
             HostStep(
-                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + patches, timeout: Self.imagePullTimeout),
+                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + options, timeout: Self.imagePullTimeout),
                 clusterErrors: Self.clusterChecks))
         steps += try removeFormerPolicies(node)
         // kubeadm only waits until the new API server's pod runs.

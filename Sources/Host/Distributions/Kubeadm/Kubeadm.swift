@@ -52,8 +52,8 @@ public struct Kubeadm: KubernetesDistribution {
 
     /// kubeadm uses the CAs and keys that it finds, and etcd the data.
     public func restore(_ node: NodeSpecification) throws -> [HostStep] {
-        let allowsData = "--ignore-preflight-errors=DirAvailable--var-lib-etcd"
-        let preflight = kubeadm("init", "phase", "preflight", allowsData, timeout: Self.imagePullTimeout)
+        let allowsData = try KubeadmValues(node).ignoringPreflightErrors(and: ["DirAvailable--var-lib-etcd"])
+        let preflight = kubeadm("init", "phase", "preflight", options: allowsData, timeout: Self.imagePullTimeout)
         // The snapshot has CoreDNS and kube-proxy, perhaps with changes of the cluster's users.
         return try initialize(node, preflight: preflight, skipping: ["addon"])
     }
@@ -143,8 +143,8 @@ extension Kubeadm {
         ]
     }
 
-    func kubeadm(_ words: String..., timeout: Duration) -> HostStep.Operation {
-        .run(["kubeadm"] + words + ["--config", Self.configurationPath], timeout: timeout)
+    func kubeadm(_ words: String..., options: [String] = [], timeout: Duration) -> HostStep.Operation {
+        .run(["kubeadm"] + words + options + ["--config", Self.configurationPath], timeout: timeout)
     }
 
     /// Waits until the node is registered, and on a control-plane host until its etcd member votes. Whether the node

@@ -24,6 +24,20 @@ struct KubeadmValues {
         kubeProxyConfiguration = config["kubeProxyConfiguration"]
     }
 
+    /// Returns the arguments with which kubeadm ignores the layer's preflight errors, and `others`.
+    ///
+    /// `kubeadm upgrade` reads neither the InitConfiguration nor the JoinConfiguration, but repeats the check of the
+    /// kernel and its cgroups from Kubernetes 1.35 on.
+    func ignoringPreflightErrors(and others: [String] = []) -> [String] {
+        let given = [initConfiguration, joinConfiguration].flatMap {
+            $0["nodeRegistration", "ignorePreflightErrors"]?.stringList ?? []
+        }
+        let names = Set(given + others).sorted()
+        // kubeadm refuses other names beside this one.
+        if names.contains(where: { $0.lowercased() == "all" }) { return ["--ignore-preflight-errors=all"] }
+        return names.map { "--ignore-preflight-errors=\($0)" }
+    }
+
     /// Returns the problems that would affect every node.
     static func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError] {
         let config = values["cluster", "config"] ?? [:]

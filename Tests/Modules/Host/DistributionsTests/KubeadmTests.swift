@@ -376,6 +376,24 @@ struct KubeadmTests {
         }
     }
 
+    @Test(
+        "Upgrades and restores ignore the preflight errors that the layer names",
+        arguments: [(["Swap", "SystemVerification"], "SystemVerification"), (["All"], "all")], ["init", "join"])
+    func ignoresPreflightErrors(errors: (given: [String], last: String), document: String) throws {
+        let node = Self.node {
+            $0.values[path: ["cluster", "config", "\(document)Configuration"]] = [
+                "nodeRegistration": ["ignorePreflightErrors": JSONValue(errors.given)]
+            ]
+        }
+        let kubeadm = Kubeadm()
+        let upgrade = try kubeadm.upgrade(node, from: node.kubernetesVersion, isFirst: true)
+        for steps in [upgrade, try kubeadm.configure(node), try kubeadm.restore(node)] {
+            let command = try #require(commands(steps).first { $0.contains("--ignore-preflight-errors=") })
+            #expect(command.contains("--ignore-preflight-errors=\(errors.last)"))
+            #expect(errors.last != "all" || !command.contains("DirAvailable"))
+        }
+    }
+
     @Test("A changed configuration restarts kubelet unless the caller does so", arguments: [true, false])
     func restartsNode(_ restarts: Bool) throws {
         for role in [HostPool.Role.controlPlane, .worker] {
