@@ -14,7 +14,7 @@ extension ClusterScope {
         // one, but not if the host is dead or partitioned from the others, so ask the voters.
         let known = hostIsDead || host.isReset ? memberKnownToVoters(of: host) : nil
         let member = known ?? (host.isReset ? nil : host.datastoreMember)
-        return member?.id == machine.deletion.removedDatastoreMember ? nil : member
+        return member?.id == machine.annotation(Annotation.removedDatastoreMember) ? nil : member
     }
 
     /// Returns the member of `host` according to the member lists of healthy voters. A joining host reports no member

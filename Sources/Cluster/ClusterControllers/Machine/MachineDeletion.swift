@@ -42,7 +42,6 @@ struct MachineDeletion {
         status.set(Condition(.deleting, .isTrue, reason: step.reason, message: step.message), now: now)
         status.set(view.nodeCondition, now: now)
         if let limit = step.limit, start(of: limit) == nil { limit.start.set(now, in: &status.deletion.json) }
-        if let memberID = step.removedMember { status.deletion.removedDatastoreMember = memberID }
         decision.updateStatus(status, from: machine)
     }
 
@@ -50,8 +49,6 @@ struct MachineDeletion {
         var reason: ConditionReason
         var message: String
         var limit: TimeLimit?
-        /// The ID of the etcd member, set in the step that learns of its removal.
-        var removedMember: String?
     }
 
     /// The time limit of a step: the fields with its length and with the step's start time.
@@ -138,8 +135,8 @@ struct MachineDeletion {
         let removal = DatastoreMemberRemoval(of: member, from: host, scope: scope, term: term, now: now)
         switch removal.advance(&decision) {
         case .done:
-            return Step(
-                reason: .waitingForPreTerminateHook, message: "etcd has removed the member", removedMember: member.id)
+            annotate(Annotation.removedDatastoreMember, member.id, &decision)
+            return Step(reason: .waitingForPreTerminateHook, message: "etcd has removed the member")
         case .waiting(let wait):
             decision.wait(wait)
             return Step(reason: .waitingForPreTerminateHook, message: wait.message)
@@ -148,7 +145,7 @@ struct MachineDeletion {
 
     private func deleteHost(_ decision: inout Decision) -> Step? {
         if let host = view.hostMachine {
-            if hostIsDead, !machine.hostIsDead { markDead(&decision) }
+            if hostIsDead, !machine.hostIsDead { annotate(Annotation.hostIsDead, "", &decision) }
             decision.delete(host)
             // No event marks the moment from which the host counts as dead.
             if !hostIsDead, let delay = unreachableSince?.nextCheck(of: gracePeriod, now: now) {
@@ -175,10 +172,10 @@ struct MachineDeletion {
         return Step(reason: .waitingForInfrastructureDeletion, message: "the provider is deleting \(view.host)")
     }
 
-    private func markDead(_ decision: inout Decision) {
-        var dead = machine
-        dead.annotations[Annotation.hostIsDead] = ""
-        decision.update(dead, from: machine)
+    private func annotate(_ key: String, _ value: String, _ decision: inout Decision) {
+        var annotated = machine
+        annotated.annotations[key] = value
+        decision.update(annotated, from: machine)
     }
 
     private func deleteNode(_ decision: inout Decision) -> Step? {

@@ -22,6 +22,9 @@ public enum Annotation {
     public static let scaledTo = "corbel.dev/scaled-to"
     /// On a Machine: its host is dead, and nothing waits for its agent.
     public static let hostIsDead = "corbel.dev/host-is-dead"
+    /// On a deleted Machine: the ID of its datastore member, once that has been removed. Cluster API's own
+    /// CustomResourceDefinition would drop such a field of the status.
+    public static let removedDatastoreMember = "corbel.dev/removed-datastore-member"
     /// On a provisioned Machine: its `InstanceState`.
     public static let instanceState = "infrastructure.corbel.dev/state"
     /// On a provisioned Machine and its EdgeHost: the name of the instance.

@@ -93,8 +93,6 @@ public struct Machine: TypedResource, JSONView {
             public let drainStartTime = Field<Timestamp?>("nodeDrainStartTime", "When the drain of the node started.")
             public let volumeDetachStartTime = Field<Timestamp?>(
                 "waitForNodeVolumeDetachStartTime", "When the wait for volumes to be detached started.")
-            public let removedDatastoreMember = Field<String?>(
-                "removedDatastoreMember", "The ID of the host's datastore member, once it has been removed.")
         }
 
         public static let fields = Fields()
