@@ -10,9 +10,24 @@ struct SiteKinds {
     private static let attempts = 5
     private static let fieldManager = "corbel-agent"
 
-    static let definitions = ResourceRegistry.site.definitions.filter { !$0.isBuiltIn }.map { kind in
-        var definition = kind.customResourceDefinition
-        definition.annotations[versionAnnotation] = CorbelVersion.current
+    static let definitions: [Unstructured] = {
+        let used = ResourceRegistry.site.definitions.filter { !$0.isBuiltIn }.map(\.customResourceDefinition)
+        return (used + [machinePools]).map { definition in
+            var definition = definition
+            definition.annotations[versionAnnotation] = CorbelVersion.current
+            return definition
+        }
+    }()
+
+    /// `clusterctl describe cluster` fails without this kind. Nothing would act on its objects, so it accepts none.
+    private static var machinePools: Unstructured {
+        let refusal: JSONValue = [
+            "rule": "false", "message": "Corbel has no MachinePools: use the EdgeCluster's pools",
+        ]
+        var definition = MachinePool.definition.customResourceDefinition
+        var version = definition.spec["versions"]?.arrayValue?.first ?? [:]
+        version[path: ["schema", "openAPIV3Schema", "x-kubernetes-validations"]] = [refusal]
+        definition.json["spec", "versions"] = [version]
         return definition
     }
 

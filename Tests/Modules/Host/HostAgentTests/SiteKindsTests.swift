@@ -47,6 +47,7 @@ struct SiteKindsTests {
             .filter { $0.annotation("corbel.dev/version") != nil }.map(\.name)
         #expect(names.sorted() == SiteKinds.definitions.map(\.name).sorted())
         #expect(names.contains("edgeclusters.corbel.dev") && names.contains("machines.cluster.x-k8s.io"))
+        #expect(names.contains("machinepools.cluster.x-k8s.io"))
         #expect(try await define() == [])
     }
 
