@@ -47,8 +47,10 @@ public struct LoadBalancerAddresses {
             guard let address = IPAddress(owner.address ?? ""), contains(address) else { continue }
             return "include \(address), which is the address of \(owner.name)"
         }
-        let ranges = entry.split { "-/ ".contains($0) }.compactMap { network.range(containing: String($0)) }
-        return ranges.first.map { "overlap spec.network.\($0)" }
+        // Two ranges overlap if one of them contains an address that the other one is written with.
+        let written = "\(entry),\(network.podCIDR),\(network.serviceCIDR)".split { "-/, ".contains($0) }
+        let shared = written.map(String.init).filter { IPAddress($0).map(contains) ?? false }
+        return shared.compactMap(network.range(containing:)).first.map { "overlap spec.network.\($0)" }
     }
 
     /// Returns the test for an entry's addresses; `nil` if the entry is malformed.

@@ -34,6 +34,7 @@ struct LoadBalancerAddressesTests {
             ("192.0.2.20-192.0.2.101", "address of a"), ("192.0.2.50-192.0.3.1", "address of a"),
             ("10.1.2.0/24", "podCIDR"), ("192.0.2.29-192.0.2.20", "ascending"), ("192.0.2.20-29", "ascending"),
             ("192.0.2.20", "CIDR"), ("192.0.2.20-fd00::1", "range"), ("192.0.2.20/33", "CIDR"), ("", "range"),
+            ("10.0.0.0/15", "podCIDR"), ("10.0.0.1-10.2.0.1", "podCIDR"), ("10.1.255.255-10.2.0.1", "podCIDR"),
         ])
     func refuses(entry: String, reason: String) throws {
         let finding = try #require(findings(entry).first)
