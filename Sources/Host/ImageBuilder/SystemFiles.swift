@@ -67,6 +67,8 @@ enum SystemFiles {
         SystemFile("/etc/systemd/networkd.conf.d/kubernetes.conf", PackageResources.networkd_conf),
         SystemFile("/etc/systemd/resolved.conf.d/kubernetes.conf", PackageResources.resolved_conf),
         SystemFile("/etc/systemd/sleep.conf.d/never.conf", PackageResources.sleep_conf),
+        // An empty file masks it. In a virtual machine, it would offer SSH to the hypervisor over AF_VSOCK, or fail.
+        SystemFile("/etc/systemd/system-generators/systemd-ssh-generator", []),
         SystemFile("/etc/systemd/system.conf.d/watchdog.conf", PackageResources.watchdog_conf),
         SystemFile("/etc/systemd/system/containerd.service.d/corbel-proxy.conf", PackageResources.proxy_conf),
         SystemFile("/etc/systemd/system/kubelet.service.d/corbel-proxy.conf", PackageResources.proxy_conf),
