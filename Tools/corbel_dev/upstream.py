@@ -14,6 +14,13 @@ from .lab.shell import ARCHITECTURE, PROJECT, LabError, run
 from .versions import Versions
 
 ARCHITECTURES = ["amd64", "arm64"]
+# These cannot read the versions, so the tool writes them there.
+REPEATING_FILES = [
+    "docs/how-to/*.md",
+    "docs/reference/profiles.md",
+    "packaging/appliance/profile.yaml",
+    "Sources/Cluster/Profiles/Composition/MetricsServer.swift",
+]
 
 
 def refresh(versions: Versions, today: date):
@@ -92,19 +99,21 @@ def unsupported(versions: Versions, today: date) -> list[str]:
     ]
 
 
-def outdated_guides(versions: Versions) -> dict[Path, str]:
-    """Returns the new text of each guide that shows another version of the starter's packs."""
+def outdated_files(versions: Versions) -> dict[Path, str]:
+    """Returns the new text of each file that repeats a default version, and has another one."""
     patterns = {
         "kubernetes": r"(\{name: edge-k8s, version: |control-plane +\w+ +v)",
         "busybox": r"(library/busybox:)",
+        "flannel": r"(\{name: flannel, version: v)",
+        "metrics-server": r"(metrics-server/metrics-server:v)",
     }
     outdated = {}
-    for guide in (PROJECT / "docs/how-to").glob("*.md"):
-        text = guide.read_text()
+    for file in [file for pattern in REPEATING_FILES for file in PROJECT.glob(pattern)]:
+        text = file.read_text()
         for name, pattern in patterns.items():
             text = re.sub(rf"{pattern}[\d.]+", rf"\g<1>{versions.version(name)}", text)
-        if text != guide.read_text():
-            outdated[guide] = text
+        if text != file.read_text():
+            outdated[file] = text
     return outdated
 
 
@@ -127,8 +136,8 @@ def main():
             versions.digests.pop(image, None)
     record(versions)
     versions.write()
-    for guide, text in outdated_guides(versions).items():
-        guide.write_text(text)
+    for file, text in outdated_files(versions).items():
+        file.write_text(text)
 
 
 if __name__ == "__main__":

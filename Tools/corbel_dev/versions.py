@@ -15,6 +15,8 @@ class Versions:
         self.digests: dict[str, str] = document["digests"]
         #: The builds of Debian and conda-forge that the lab runs without upstream's servers.
         self.packaged: dict[str, dict] = document["packaged"]
+        #: The versions through which the scenario `upgrade-path` leads from the packaged ones to the defaults.
+        self.intermediate: dict = document["intermediate"]
 
     def write(self, file: Path = FILE):
         file.write_text(json.dumps(vars(self), indent=2) + "\n")
@@ -22,10 +24,10 @@ class Versions:
     def version(self, name: str) -> str:
         return self.defaults[name]["version"]
 
-    def files(self, name: str, architecture: str) -> dict[str, str]:
+    def files(self, name: str, architecture: str, version: str | None = None) -> dict[str, str]:
         """Returns the URLs of a component's downloads, each by the name of its program, or as `archive`."""
         files = self.defaults[name].get("files", {})
-        return {key: url.format(version=self.version(name), arch=architecture) for key, url in files.items()}
+        return {key: url.format(version=version or self.version(name), arch=architecture) for key, url in files.items()}
 
     def checksum_url(self, name: str, url: str) -> str:
         """Returns where upstream publishes the checksum of one of these downloads."""

@@ -39,7 +39,7 @@ def test_a_release_needs_supported_defaults():
     assert upstream.unsupported(versions, TODAY) == ["old 1.0 reached its end of life on 2027-01-01"]
 
 
-def test_guides_and_recipes_have_the_defaults():
-    assert list(upstream.outdated_guides(VERSIONS)) == []
+def test_other_files_have_the_defaults():
+    assert list(upstream.outdated_files(VERSIONS)) == []
     for recipe in ["installer", f"debian-{VERSIONS.version('debian')}"]:
         assert VERSIONS.images("debian")[0] in (PROJECT / f"packaging/recipes/{recipe}.Containerfile").read_text()

@@ -4,7 +4,7 @@ import YAML
 
 /// The add-on layer with the Kubernetes Metrics Server, which a cluster gets unless its profiles say otherwise.
 ///
-///     metricsServer: {enabled: true, image: registry.k8s.io/metrics-server/metrics-server:v0.8.0}
+///     metricsServer: {enabled: true, image: registry.k8s.io/metrics-server/metrics-server:v0.8.1}
 ///
 /// These values belong to the Kubernetes layer. The objects cannot, since they would wait for the pod network, which
 /// is installed after that layer is ready.
@@ -67,7 +67,7 @@ struct MetricsServer {
             "resources": ["requests": ["cpu": "50m", "memory": "100Mi"]],
             "volumeMounts": [["name": "certificates", "mountPath": "/tmp"]],
         ]
-        container["image"] = values[path: imagePath] ?? "registry.k8s.io/metrics-server/metrics-server:v0.8.0"
+        container["image"] = values[path: imagePath] ?? "registry.k8s.io/metrics-server/metrics-server:v0.8.1"
         container["args"] = JSONValue(arguments + (hasSignedKubelets ? [] : ["--kubelet-insecure-tls"]))
         container["livenessProbe"] = probe("/livez")
         container["readinessProbe"] = probe("/readyz")
