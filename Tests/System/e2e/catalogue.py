@@ -22,6 +22,7 @@ ONLY_KUBEADM = {
     "damaged-files",
     "etcd-full",
     "forecasts",
+    "kubernetes-conformance",
     "kubernetes-upgrade",
     "kubernetes-upgrade-broken",
     "quickstart",
@@ -37,6 +38,8 @@ ONLY_KUBEADM = {
     "storage-gates",
     "system-pod-failure",
     "update-kinds",
+    "upgrade-path",
+    "vm-control-plane",
     "without-kube-proxy",
 }
 
@@ -71,7 +74,8 @@ def build_images(module) -> systems.Kubernetes:
         systems.system(**arguments)
     for version in getattr(module, "KUBERNETES_IMAGES", []):
         systems.kubernetes(version)
-    return systems.kubernetes(runtime=not getattr(module, "STARTS_WITH_OS_RUNTIME", False))
+    runtime = not getattr(module, "STARTS_WITH_OS_RUNTIME", False)
+    return systems.kubernetes(getattr(module, "KUBERNETES", None), runtime)
 
 
 def main():

@@ -2,13 +2,14 @@
 
 import os
 import shutil
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 from corbel_dev.lab.isolation import INTERRUPTED, isolated
 from corbel_dev.lab.lab import Lab, claim_directory
-from corbel_dev.lab.shell import PROJECT
+from corbel_dev.lab.shell import PROJECT, LabError
 
 from .catalogue import SCENARIOS, build_images
 from .scenario import Scenario
@@ -20,18 +21,29 @@ SHORT_PERIODS = {"healthSeconds": 3, "settleSeconds": 3, "trialSeconds": 12}
 RECORDS = ["*.log", "*.tsv", "*/journal.log"]
 
 
+@contextmanager
+def reporting_lab_errors():
+    """Their messages say what to do, and a traceback would bury that."""
+    try:
+        yield
+    except LabError as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
+
+
 def test_scenario(name: str):
     module = SCENARIOS[name]
     directory = RUNS / name
     print(f"\n{name}: {module.__doc__.splitlines()[0]}")
     # The lab has no route to the package archives.
     print("         building images", flush=True)
-    first = build_images(module)
+    with reporting_lab_errors():
+        first = build_images(module)
 
     def in_lab(groups: list[Path]) -> int:
         with Lab(directory, groups) as lab:
             if not getattr(module, "REAL_PERIODS", False):
                 lab.agent_settings = SHORT_PERIODS
+            lab.hub.options = list(getattr(module, "HUB_OPTIONS", []))
             if getattr(module, "EMPTY_HUB", False):
                 lab.hub.start()
             elif not getattr(module, "STARTS_ITS_HUB", False):
@@ -41,7 +53,8 @@ def test_scenario(name: str):
     with claim_directory(directory):
         # Unlike `run`, this function of a scenario has the machine's network.
         if hasattr(module, "prepare"):
-            module.prepare(directory)
+            with reporting_lab_errors():
+                module.prepare(directory)
         code = isolated(in_lab)
     if code == INTERRUPTED:
         raise KeyboardInterrupt

@@ -14,7 +14,7 @@ import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from . import programs
+from . import programs, releases
 from .cache import CACHE, cached, fingerprint, sha256
 from .shell import LabError, run
 
@@ -60,15 +60,15 @@ class Image:
 def archives(kubernetes: str) -> list[Path]:
     """Returns archives in the format of `docker save` with all images of a cluster of this version of Kubernetes.
 
-    The first is the same for all versions, so that an upgrade does not import it again."""
+    Those that are the same for several versions are separate, so that an upgrade does not import them again."""
+    applications = _archive("applications", _application_images)
+    if not programs.is_packaged(kubernetes):
+        return [applications, *map(releases.image_archive, releases.kubeadm_images(kubernetes))]
     return [
-        _archive("common", _common_images, programs.etcd()),
+        applications,
+        _archive("etcd", _etcd_images, programs.etcd()),
         _archive(f"kubernetes-{kubernetes}", _kubernetes_images, programs.kubernetes(kubernetes), programs.coredns()),
     ]
-
-
-def etcd_image_name() -> str:
-    return f"registry.k8s.io/etcd:{programs.etcd_version()}-0"
 
 
 def bridge_image() -> Image:
@@ -152,11 +152,16 @@ def _debian_root() -> Path:
     )
 
 
-def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
+def _etcd_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
+    base = _base_layer(root)
+    name = f"registry.k8s.io/etcd:{programs.etcd_version()}-0"
+    return [Image(name, [base, _program_layer(root, base, etcd / "etcd")])]
+
+
+def _application_images(root: Path, scratch: Path) -> list[Image]:
     base = _base_layer(root)
     prometheus = _program_layer(root, base, root / "usr/bin/prometheus") | _prometheus_pages(root)
     return [
-        Image(etcd_image_name(), [base, _program_layer(root, base, etcd / "etcd")]),
         bridge_image(),
         nginx_image(),
         Image(PROMETHEUS_IMAGE, [base, prometheus], {"Entrypoint": ["prometheus"], "User": "65534:65534"}),
@@ -166,9 +171,7 @@ def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
 def _kubernetes_images(root: Path, scratch: Path, kubernetes: Path, coredns: Path) -> list[Image]:
     """Returns the images that kubeadm names, except etcd's. CoreDNS has kubeadm's tag whatever its version, because
     `kubeadm upgrade` takes the tag for the version that the Corefile was written for."""
-    version = run(kubernetes / "kubeadm", "version", "--output=short").strip()
-    listed = run(kubernetes / "kubeadm", "config", "images", "list", "--kubernetes-version", version).split()
-    names = {name.rpartition("/")[2].partition(":")[0]: name for name in listed}
+    names = programs.kubeadm_images(run(kubernetes / "kubeadm", "version", "--output=short").strip().removeprefix("v"))
     base = _base_layer(root)
     run("cc", "-static", "-Os", "-s", "-o", scratch / "pause", PAUSE_SOURCE)
     proxy = _program_layer(root, base, kubernetes / "kube-proxy")

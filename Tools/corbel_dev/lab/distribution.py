@@ -1,5 +1,6 @@
 """The distribution of the lab's cluster: kubeadm, unless `make e2e DISTRIBUTION=NAME BINARY=PATH` names another."""
 
+import copy
 import functools
 import json
 import os
@@ -7,14 +8,24 @@ import re
 import shutil
 from pathlib import Path
 
-from . import programs
+from . import programs, releases
 from .shell import LabError, run
 
 NAME = os.environ.get("CORBEL_DISTRIBUTION") or "kubeadm"
 IS_KUBEADM = NAME == "kubeadm"
 PACK = "edge-k8s" if IS_KUBEADM else f"edge-{NAME}"
-KUBEADM_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
-# The settings of that file, as arguments.
+# The settings for hosts that share one machine.
+SHARED_MACHINE = {
+    "kubeletConfiguration": {
+        # Hosts see the swap and the disk of the machine, which they neither own nor can free.
+        "failSwapOn": False,
+        "imageGCHighThresholdPercent": 100,
+        "evictionHard": {"memory.available": "100Mi", "nodefs.available": "200Mi", "imagefs.available": "200Mi"},
+    },
+    # Only the machine's own network namespace can change the size of the conntrack table.
+    "kubeProxyConfiguration": {"conntrack": {"maxPerCore": 0}},
+}
+# The same, as arguments.
 ARGUMENTS = {
     "kubelet": {
         "fail-swap-on": "false",
@@ -23,7 +34,6 @@ ARGUMENTS = {
     },
     "kube-proxy": {"conntrack-max-per-core": "0"},
 }
-WITHOUT_PREFLIGHT = "".join(f"    {step}Configuration: {{skipPhases: [preflight]}}\n" for step in ["init", "join"])
 
 
 @functools.cache
@@ -42,12 +52,25 @@ def sources(kubernetes: str) -> dict[str, Path]:
     """Returns the files for `corbel image kubernetes --from`, by their names."""
     if NAME == "canonical":
         return {"k8s.snap": _binary(), "pebble": _existing(_binary().with_name("pebble"))}
-    files = {name: programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]}
+    etcd = releases.etcd(kubernetes) if is_released(kubernetes) else programs.etcd()
+    files = {name: etcd / name for name in ["etcd", "etcdctl", "etcdutl"]}
     if not IS_KUBEADM:
         return files | {NAME: _binary(), "kubectl": programs.kubernetes() / "kubectl"}
     if _needs_crictl(kubernetes) and (crictl := shutil.which("crictl")):
         files["crictl"] = Path(crictl)
     return files | {name: programs.kubernetes(kubernetes) / name for name in ["kubeadm", "kubectl", "kubelet"]}
+
+
+def runtime(kubernetes: str) -> dict[str, Path]:
+    """Returns containerd and runc, by the names of their programs."""
+    if not is_released(kubernetes):
+        return {name: programs.runtime() / name for name in programs.RUNTIME_PROGRAMS}
+    return {name: releases.component(name.partition("-")[0]) / name for name in programs.RUNTIME_PROGRAMS}
+
+
+def is_released(kubernetes: str) -> bool:
+    """Returns whether a cluster of this version consists of upstream's releases, and not of packages."""
+    return IS_KUBEADM and not programs.is_packaged(kubernetes)
 
 
 def archives() -> list[Path]:
@@ -60,20 +83,34 @@ def archives() -> list[Path]:
 
 
 def values(kubernetes: str) -> str:
-    """Returns what the lab adds to the values of the pack."""
-    if IS_KUBEADM:
-        own = KUBEADM_VALUES.read_text().replace("imageTag: 3.5.16-0", f"imageTag: {programs.etcd_version()}-0")
-        if not _needs_crictl(kubernetes) or shutil.which("crictl"):
-            return own
+    """Returns what the lab adds to the values of the pack. Debian and conda-forge have no metrics-server."""
+    config = _kubeadm_config(kubernetes) if IS_KUBEADM else _arguments()
+    return f"metricsServer: {{enabled: false}}\ncluster:\n  config: {json.dumps(config)}\n"
+
+
+def _kubeadm_config(kubernetes: str) -> dict:
+    config = copy.deepcopy(SHARED_MACHINE)
+    if is_released(kubernetes):
+        config["clusterConfiguration"] = releases.cluster_configuration()
+        # The machine may have cgroup v1, which Kubernetes refuses by default since 1.35.
+        config["kubeletConfiguration"]["failCgroupV1"] = False
+        ignoring = {"nodeRegistration": {"ignorePreflightErrors": ["SystemVerification"]}}
+        return config | {"initConfiguration": ignoring, "joinConfiguration": ignoring}
+    config["clusterConfiguration"] = {"etcd": {"local": {"imageTag": f"{programs.etcd_version()}-0"}}}
+    if _needs_crictl(kubernetes) and not shutil.which("crictl"):
         print(f"         there is no crictl, so kubeadm {kubernetes} skips its preflight checks", flush=True)
-        return own.replace("  config:\n", "  config:\n" + WITHOUT_PREFLIGHT, 1)
+        config |= {f"{step}Configuration": {"skipPhases": ["preflight"]} for step in ["init", "join"]}
+    return config
+
+
+def _arguments() -> dict:
     config = {}
     for component, flags in ARGUMENTS.items():
         if NAME == "canonical":
             config[f"extra-node-{component}-args"] = {f"--{flag}": value for flag, value in flags.items()}
         else:
             config[f"{component}-arg"] = [f"{flag}={value}" for flag, value in flags.items()]
-    return f"metricsServer: {{enabled: false}}\ncluster:\n  config: {json.dumps(config)}\n"
+    return config
 
 
 def pack() -> dict:

@@ -7,7 +7,7 @@ import re
 import shutil
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -61,9 +61,11 @@ class Lab:
 
     def fill_hub(self, kubernetes: systems.Kubernetes | None = None, system: systems.System | None = None):
         self.hub.publish(system or systems.system(FIRST_VERSION))
-        self.hub.publish(kubernetes or systems.kubernetes())
+        kubernetes = kubernetes or systems.kubernetes()
+        self.hub.publish(kubernetes)
+        pack = json.dumps({"name": distribution.PACK, "version": kubernetes.version})
         profile = shutil.copytree(PACKS, self.directory / "packs", dirs_exist_ok=True) / "profile.yaml"
-        profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", json.dumps(distribution.pack()), profile.read_text()))
+        profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", pack, profile.read_text()))
         self.hub.corbel("apply", "-f", profile.parent)
 
     def add_host(
@@ -173,6 +175,13 @@ class Lab:
         assert not layers, f"the profile has no layers {list(layers)}"
         return [resource("ClusterProfile", f"{PROFILE}-{version}", profile), resource("EdgeCluster", CLUSTER, spec)]
 
+    def bare_profile(self, system: systems.System) -> dict:
+        """Returns the lab's profile with this system and its version, and without add-ons."""
+        spec = self.hub.api.items(f"{CORBEL_API}/clusterprofiles")[0]["spec"]
+        spec["version"] = spec["layers"][0]["pack"]["version"] = system.version
+        spec["layers"] = [layer for layer in spec["layers"] if layer["type"] != "addon"]
+        return resource("ClusterProfile", f"{PROFILE}-{system.version}", spec)
+
     def system_change(self, system: systems.System) -> list[dict]:
         """Publishes a system, and returns the change that brings it to the cluster."""
         self.hub.publish(system)
@@ -267,13 +276,15 @@ def edge_cluster(pools: list[dict], **fields) -> dict:
     )
 
 
-def health(cluster: dict) -> str:
+def health(cluster: dict, ignored: Collection[str] = ()) -> str:
     """Returns the health of an EdgeCluster, such as "Green", with the first reason if there is one.
 
-    Warnings about CPU and memory do not count: each host reports the usage of the whole machine."""
+    Warnings about CPU and memory do not count: each host reports the usage of the whole machine. Nor do the
+    `ignored` reasons, such as `ClockSkew`."""
     level = field(cluster, "status", "health", "level", default="unknown")
     reasons = field(cluster, "status", "health", "reasons", default=[])
     own = [reason for reason in reasons if not re.search("% of its (CPU|memory)", reason["message"])]
+    own = [reason for reason in own if reason.get("reason") not in ignored]
     if own:
         return f"{level}: {own[0]['message']}"
     return "Green" if reasons else level

@@ -2,7 +2,7 @@
 
 Kubernetes, CoreDNS and Helm come from conda-forge if `micromamba` is installed, and otherwise from their official
 releases. CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR and CORBEL_HELM_MIRROR name other servers with the same layout
-as the official ones, and take precedence over `micromamba`."""
+as the official ones, and take precedence over `micromamba`. releases.py gets what no package has."""
 
 import argparse
 import http.client
@@ -52,12 +52,25 @@ def content(path: str) -> Path:
     return CONTENT / path
 
 
+def in_content(name: str, version: str) -> Path | None:
+    """Returns the directory in CONTENT with a component's programs, if there is one."""
+    directory = CONTENT and CONTENT / f"programs/{name}-{version}"
+    return directory if directory and directory.is_dir() else None
+
+
+def is_packaged(kubernetes: str) -> bool:
+    """Returns whether conda-forge has this minor version of Kubernetes. The lab runs those with Debian's etcd."""
+    return int(kubernetes.split(".")[1]) <= int(NEXT_KUBERNETES.split(".")[1])
+
+
 def kubernetes(version: str = KUBERNETES) -> Path:
     """Returns a directory with the `KUBERNETES_PROGRAMS` of a version such as 1.33.4."""
+    if own := in_content("kubernetes", version):
+        return own
 
     def build(directory: Path):
         mirror = os.environ.get("CORBEL_KUBERNETES_MIRROR")
-        if not mirror and shutil.which("micromamba"):
+        if not mirror and is_packaged(version) and shutil.which("micromamba"):
             packages = [f"kubernetes-{part}=={version}" for part in ["server", "node", "client"]]
             _install_from_conda(packages, KUBERNETES_PROGRAMS, directory)
             return
@@ -67,6 +80,12 @@ def kubernetes(version: str = KUBERNETES) -> Path:
             (directory / name).chmod(0o755)
 
     return cached(CACHE / "programs" / f"kubernetes-{version}", build)
+
+
+def kubeadm_images(version: str) -> dict[str, str]:
+    """Returns the images that kubeadm names by default, each by the last part of its repository, such as `etcd`."""
+    listed = run(kubernetes(version) / "kubeadm", "config", "images", "list", "--kubernetes-version", version).split()
+    return {name.rpartition("/")[2].partition(":")[0]: name for name in listed}
 
 
 def kubectl() -> Path:
@@ -126,10 +145,7 @@ def helm() -> Path:
 
 
 def etcd() -> Path:
-    """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12.
-    CORBEL_ETCD names a directory to use instead, such as a release of etcd 3.6."""
-    if own := os.environ.get("CORBEL_ETCD"):
-        return Path(own).absolute()
+    """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12."""
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
@@ -146,8 +162,7 @@ def etcd_version() -> str:
 
 def runtime() -> Path:
     """Returns a directory with the `RUNTIME_PROGRAMS`: containerd 2 from Debian 14, and runc from Debian 12, since
-    later builds of runc need a newer C library than hosts have. CORBEL_RUNTIME names a directory to use instead, such
-    as one with the projects' static releases."""
+    later builds of runc need a newer C library than hosts have."""
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
@@ -156,8 +171,6 @@ def runtime() -> Path:
             for name in RUNTIME_PROGRAMS:
                 shutil.copy(Path(root, "usr/bin", name), directory)
 
-    if own := os.environ.get("CORBEL_RUNTIME"):
-        return Path(own).absolute()
     return cached(CACHE / "programs/runtime", build)
 
 
@@ -300,8 +313,8 @@ def _download(url: str, file: Path):
             missing = response.length
     except (OSError, ValueError, http.client.HTTPException) as error:
         raise LabError(
-            f"cannot download {url}: {error}. Check the connection, or name a mirror with "
-            "CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR or CORBEL_HELM_MIRROR."
+            f"cannot download {url}: {error}. Check the connection, or name a mirror or CONTENT=DIR: see "
+            "docs/development/lab.md"
         ) from error
     if missing:
         raise LabError(f"the download of {url} was interrupted, with {missing} bytes missing. Try again.")

@@ -7,7 +7,7 @@ import re
 import shutil
 import tempfile
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from . import containers, distribution, programs, roots
@@ -55,6 +55,10 @@ class System(Image):
 
 class Kubernetes(Image):
     """Kubernetes, with all container images of the lab's cluster."""
+
+    def as_shipped(self) -> "Kubernetes":
+        """Returns it without the lab's values, for a host that has its own kernel."""
+        return replace(self, pack=self.pack.with_name("shipped-pack.json"))
 
 
 def system(
@@ -165,7 +169,7 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool, 
 @functools.cache
 def _kubernetes(version: str, runtime: bool) -> Kubernetes:
     sources, own = distribution.sources(version), distribution.archives()
-    runtime_files = {name: programs.runtime() / name for name in programs.RUNTIME_PROGRAMS if runtime}
+    runtime_files = distribution.runtime(version) if runtime else {}
     sources |= runtime_files
     # Other distributions need the pause image of these, and the lab's applications.
     archives = containers.archives(version if distribution.IS_KUBEADM else programs.KUBERNETES)
@@ -187,6 +191,8 @@ def _kubernetes(version: str, runtime: bool) -> Kubernetes:
 
     # The names of the archives' directories cover the cached programs too.
     inputs = [archive.parent.name for archive in archives] + list(runtime_files.values())
+    if distribution.is_released(version):
+        inputs += sources.values()
     if not distribution.IS_KUBEADM:
         inputs += [PROJECT / "Sources/Host/Distributions", *sources.values(), *own]
     kind = "kubernetes" if distribution.IS_KUBEADM else distribution.NAME
@@ -217,6 +223,7 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "", bui
                     "json",
                 )
             )
+        (directory / "shipped-pack.json").write_text(json.dumps(built["pack"]))
         built["pack"]["spec"]["values"] += values
         (directory / "pack.json").write_text(json.dumps(built["pack"]))
         (directory / "digest").write_text(built["image"].rpartition(":")[2])

@@ -6,11 +6,11 @@ import shlex
 import shutil
 from pathlib import Path
 
-from corbel_dev.lab import guides, mirrors, programs, systems
+from corbel_dev.lab import guides, mirrors, releases, systems
 from corbel_dev.lab.api import API
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.shell import LabError, run
-from corbel_dev.versions import VERSIONS, Versions
+from corbel_dev.versions import Versions
 
 from ..reference.profiles import merged, read
 from ..scenario import ROLLOUT, Scenario
@@ -28,10 +28,9 @@ def versions() -> Versions:
     own = Versions()
     own.digests = {}
     del own.defaults["helm"], own.defaults["kube-prometheus-stack"]
-    file = programs.content(".") / "versions.json"
-    for name, version in json.loads(file.read_text()).items() if file.exists() else []:
+    for name, version in releases.other_versions().items():
         if name not in differences()["versions"]:
-            raise LabError(f"{file} changes the version of {name}, which differences.yaml does not allow")
+            raise LabError(f"CONTENT/versions.json has {name}, whose version differences.yaml does not let differ")
         own.defaults[name]["version"] = version
     return own
 
@@ -82,9 +81,8 @@ class Operator:
 
     def init(self):
         values = differences()["kubernetes"]
-        if (coredns := versions().version("coredns")) != VERSIONS.version("coredns"):
-            dns = {"dns": {"imageTag": f"v{coredns}"}}
-            values = merged(values, {"cluster": {"config": {"clusterConfiguration": dns}}})
+        if own := releases.cluster_configuration():
+            values = merged(values, {"cluster": {"config": {"clusterConfiguration": own}}})
         (self.home / "values.json").write_text(json.dumps(values))
         command = f"{self.commands[1]} {shlex.join(mirrors.OPTIONS)} --kubernetes-values values.json"
         self.test.require("`corbel init` builds the starter", "is ready" in self.type(command))

@@ -1,7 +1,6 @@
 """Creates the site's one bundle at a hub of its own, from the projects' registries or from the directory CONTENT."""
 
 import json
-import os
 import shutil
 import socket
 from pathlib import Path
@@ -22,11 +21,6 @@ SNAPSHOT_CRDS = [
     f"snapshot.storage.k8s.io_{kind}.yaml"
     for kind in ["volumesnapshotclasses", "volumesnapshotcontents", "volumesnapshots"]
 ]
-
-
-def blocker() -> str:
-    """`make qualify` downloads from the projects' registries only on request."""
-    return "" if CONTENT or os.environ.get("REGISTRIES") else "needs `CONTENT=DIR` or `REGISTRIES=1`"
 
 
 def create(directory: Path, later_systems: list[dict]):

@@ -8,7 +8,7 @@ omitted:
   cdi: It serves only KubeVirt.
 
 # The packs that take the place of a layer's own. The layers `os` and `k8s` keep their values, and get the packs of the
-# lab's images; Tools/corbel_dev/lab/kubernetes-values.yaml has the values of that Kubernetes pack.
+# lab's images; Tools/corbel_dev/lab/distribution.py has the values of that Kubernetes pack.
 replaced:
   # Portworx is proprietary, and needs a kernel module. This pack is csi-hostpath.yaml, with the CRDs of snapshots.
   csi: {name: csi-hostpath, version: 1.17.0}

@@ -5,7 +5,7 @@ It needs the projects' registries, or their images and charts: make e2e SCENARIO
 import time
 from pathlib import Path
 
-from corbel_dev.lab import systems
+from corbel_dev.lab import releases, systems
 from corbel_dev.lab.api import name
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.traffic import fetch
@@ -20,7 +20,7 @@ ON_REQUEST = True
 EMPTY_HUB = True
 LAST_SYSTEM = {"version": "1.3.0"}
 SYSTEMS = [NEXT_SYSTEM, BROKEN_SYSTEM, LAST_SYSTEM]
-blocker = bundle.blocker
+blocker = releases.blocker
 
 
 def prepare(directory: Path):

@@ -4,6 +4,7 @@ It needs the same images and charts as `reference-site`."""
 
 from pathlib import Path
 
+from corbel_dev.lab import releases
 from corbel_dev.lab.api import name
 
 from ..reference import bundle
@@ -20,7 +21,7 @@ VALUES = {
         "charts": {"cilium": {"kubeProxyReplacement": True, "k8sServiceHost": "127.0.0.1", "k8sServicePort": 6444}}
     },
 }
-blocker = bundle.blocker
+blocker = releases.blocker
 
 
 def prepare(directory: Path):
