@@ -39,6 +39,10 @@ class Stopped(Exception):
 class Scenario:
     def __init__(self, lab: Lab):
         self.lab = lab
+        #: The seconds that each expectation gets at least, for hosts whose clocks run slowly.
+        self.least_timeout = 0
+        #: The reasons of a cluster's health that `expect_green` tolerates.
+        self.ignored_health: list[str] = []
         self._start = time.monotonic()
         self._has_failed = False
         self._steps: list[timings.Step] = []
@@ -94,7 +98,7 @@ class Scenario:
                 due = time.monotonic() + PROGRESS_INTERVAL
                 self.say(textwrap.shorten(str(seen), 160), "…")
 
-        self.require(what, *self.lab.wait_until(observe, seconds, show))
+        self.require(what, *self.lab.wait_until(observe, max(seconds, self.least_timeout), show))
 
     # Clusters
 
@@ -128,8 +132,9 @@ class Scenario:
         def green():
             cluster = self.lab.cluster()
             conditions = {item["type"]: item["status"] for item in field(cluster, "status", "conditions", default=[])}
-            if health(cluster) != "Green" or conditions.get("UpToDate") != "True":
-                return False, f"{first_wait(cluster)}; health {health(cluster)}"
+            level = health(cluster, self.ignored_health)
+            if level != "Green" or conditions.get("UpToDate") != "True":
+                return False, f"{first_wait(cluster)}; health {level}"
             if not self.lab.site:
                 self.lab.connect()
             found = self.lab.nodes()

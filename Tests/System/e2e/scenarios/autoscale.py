@@ -11,7 +11,6 @@ from corbel_dev.lab.network import HUB_ADDRESS
 from corbel_dev.lab.provider import TEMPLATE, Certificates, Provider, connect
 
 from .. import workload
-from ..emulated import profile
 from ..scenario import PROVISIONING, Scenario
 
 CONTROL, FIRST, SECOND = (f"{CLUSTER}-{host}" for host in ["control-plane-1", "virtual-1", "virtual-2"])
@@ -27,7 +26,7 @@ def run(test: Scenario):
         autoscaled("metal", [spare], minReplicas=0, maxReplicas=1),
     ]
     cluster = edge_cluster(pools, infrastructure=connect(lab.hub, provider))
-    lab.hub.apply(profile(lab, systems.system(FIRST_VERSION)), cluster)
+    lab.hub.apply(lab.bare_profile(systems.system(FIRST_VERSION)), cluster)
     test.expect_green([CONTROL, FIRST], PROVISIONING)
 
     def has(machines: list[str], *hosts: str):

@@ -17,7 +17,7 @@ from corbel_dev.lab.lab import (
     resource,
 )
 
-from .. import checks, emulated
+from .. import checks
 from ..scenario import BROKEN_SYSTEM, NEXT_SYSTEM, PROVISIONING, ROLLOUT, Scenario
 
 SYSTEMS = [NEXT_SYSTEM, BROKEN_SYSTEM]
@@ -27,7 +27,7 @@ CLUSTERS = ["shop-1", "shop-2", "shop-3"]
 def run(test: Scenario):
     hosts = test.start_hosts(3)
     network.degrade_uplink(hosts[2].address, megabits=30, loss=0.02)
-    test.lab.hub.apply(emulated.profile(test.lab, systems.system(FIRST_VERSION)), *map(site, CLUSTERS, hosts))
+    test.lab.hub.apply(test.lab.bare_profile(systems.system(FIRST_VERSION)), *map(site, CLUSTERS, hosts))
     expect_green(test, PROVISIONING)
     quarantine_bad_image(test, hosts)
     roll_out_good_image(test, hosts)
@@ -107,7 +107,7 @@ def propose(test: Scenario, system: systems.System) -> list[str]:
     """Gives all clusters a profile with this OS image, and returns the names of their updates."""
     hub, earlier = test.lab.hub, {name(update) for update in test.lab.updates()}
     hub.publish(system)
-    hub.apply(emulated.profile(test.lab, system))
+    hub.apply(test.lab.bare_profile(system))
     hub.corbel("profile", "set", PROFILE, system.version, "--all", "--yes")
 
     def pending() -> list[str]:

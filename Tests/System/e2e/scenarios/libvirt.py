@@ -8,16 +8,15 @@ from corbel_dev.lab.libvirt import Libvirt
 from corbel_dev.lab.network import HUB_ADDRESS
 from corbel_dev.lab.provider import TEMPLATE, Certificates, connect
 
-from ..emulated import OLD, profile
 from ..scenario import PROVISIONING, Scenario
 
 # It needs an idle machine.
 ON_REQUEST = True
-SYSTEMS = [OLD]
+SYSTEMS = [{"version": "2.0.0", "recipe": "debian-12"}]
 
 
 def run(test: Scenario):
-    lab, system = test.lab, systems.system(**OLD)
+    lab, system = test.lab, systems.system(**SYSTEMS[0])
     server = Libvirt(lab.directory / "libvirt", Certificates(lab.directory / "provider", HUB_ADDRESS))
     lab.hub.publish(system)
     lab.hub.corbel(
@@ -38,7 +37,7 @@ def run(test: Scenario):
     server.virsh("pool-refresh", "machines")
     pools = [control_plane([], replicas=1, machineTemplate=TEMPLATE | {"cpus": 1, "memoryMiB": 2048, "diskGiB": 20})]
     lab.hub.apply(
-        profile(lab, system),
+        lab.bare_profile(system),
         edge_cluster(
             pools,
             profiles=[{"name": PROFILE, "version": system.version}],
