@@ -34,15 +34,8 @@ def run(test: Scenario):
     expect_containerd(test, {host.name: 1 for host in hosts})
     check_plan(test, update)
 
-    boots, skew = [checks.boot_id(host) for host in hosts], SkewMonitor(test, hosts, control)
-    skew.sample()
-    with test.under_traffic(), checks.sampling(skew.sample):
-        test.roll_out(update)
-        test.expect_green()
-        test.expect(f"every component on every host runs {NEW}", skew.is_finished)
-    skew.check()
-    served = {test.lab.site.get("/version", server=f"{host.address}:{API_PORT}")["gitVersion"] for host in control}
-    test.check(f"every API server reports {NEW}", served == {f"v{NEW}"}, served)
+    boots = [checks.boot_id(host) for host in hosts]
+    upgrade(test, update, hosts, control, OLD, NEW)
     expect_containerd(test, {host.name: 2 for host in hosts})
     test.check_api_servers_exited(control)
     check_no_pulls(test)
@@ -52,6 +45,19 @@ def run(test: Scenario):
     test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
     check_cluster(test, hosts, NEW)
     test.report_forecast(update)
+
+
+def upgrade(test: Scenario, update: dict, hosts: list[Host], control: list[Host], old: str, new: str):
+    """Rolls out an update from one version of Kubernetes to another, under traffic and within the skew policy."""
+    skew = SkewMonitor(test, hosts, control, old, new)
+    skew.sample()
+    with test.under_traffic(), checks.sampling(skew.sample):
+        test.roll_out(update)
+        test.expect_green()
+        test.expect(f"every component on every host runs {new}", skew.is_finished)
+    skew.check()
+    served = {test.lab.site.get("/version", server=f"{host.address}:{API_PORT}")["gitVersion"] for host in control}
+    test.check(f"every API server reports {new}", served == {f"v{new}"}, served)
 
 
 def expect_containerd(test: Scenario, majors: dict[str, int]):
@@ -125,12 +131,14 @@ def violations(servers: list[Component], clients: list[Component]) -> list[str]:
 class SkewMonitor:
     """Judges the processes on the hosts, since the versions in Nodes and pods lag behind them."""
 
-    def __init__(self, test: Scenario, hosts: list[Host], control: list[Host]):
+    def __init__(self, test: Scenario, hosts: list[Host], control: list[Host], old: str, new: str):
         self._test, self._hosts, self._control = test, hosts, control
+        self._old = old
+        self._new = new
         self._versions = {
             (program, (programs.kubernetes(version) / program).stat().st_size): version
             for program in processes.KUBERNETES
-            for version in [OLD, NEW]
+            for version in [old, new]
         }
         self._seen: set[tuple[str, str, str]] = set()
         self._violations: set[str] = set()
@@ -147,13 +155,13 @@ class SkewMonitor:
             self._test.say(violation, "!")
 
     def is_finished(self):
-        missing = self._all(NEW) - self._seen
-        old = [str(item) for item in self._components(self._hosts) if item.version != NEW]
+        missing = self._all(self._new) - self._seen
+        old = [str(item) for item in self._components(self._hosts) if item.version != self._new]
         return not missing and not old, old or missing or ""
 
     def check(self):
-        unseen = self._all(OLD) - self._seen
-        self._test.check(f"the samples include every component at {OLD} too", not unseen, unseen or "")
+        unseen = self._all(self._old) - self._seen
+        self._test.check(f"the samples include every component at {self._old} too", not unseen, unseen or "")
         self._test.check(
             "the versions were within the skew policy at every moment",
             not self._violations,
