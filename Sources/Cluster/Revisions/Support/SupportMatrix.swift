@@ -31,13 +31,13 @@ public enum SupportMatrix {
     /// The first row that matches applies.
     public static let rows: [Row] = [
         Row(
-            level: .tested, distribution: .kubeadm, minors: 36...36, systems: ["debian-13"], networks: ["cilium"],
-            storage: ["local-path"], architectures: [.amd64], includesAgentMode: false),
+            level: .tested, distribution: .kubeadm, minors: 36...36, systems: ["debian-13"],
+            networks: ["bridge", "cilium"], storage: ["local-path"], architectures: [.amd64], includesAgentMode: false),
         Row(
             level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64]),
         Row(
-            level: .tested, distribution: .kubeadm, minors: 29...34, systems: ["debian-12"], networks: ["bridge"],
+            level: .tested, distribution: .kubeadm, minors: 29...36, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64], includesAgentMode: false),
         Row(
             level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["cilium"],

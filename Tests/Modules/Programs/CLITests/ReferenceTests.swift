@@ -217,9 +217,9 @@ private enum SupportReference {
             [name, component["version"]?.stringValue ?? "", component["endOfLife"]?.stringValue ?? "not announced"]
         }
         let introduction = """
-            `corbel init` installs these versions, which [`packaging/versions.json`](../development/versions.md) names.
-            The tests have run [other builds of them](../development/lab.md#the-first-site) than upstream's: Kubernetes
-            1.36 had OpenShift's patches. Kubernetes 1.29 to 1.34 were conda-forge's builds of upstream's source.
+            Corbel installs these versions, which [`packaging/versions.json`](../development/versions.md) names.
+            The tests have run [other builds of them](../development/lab.md#which-builds-have-run) than upstream's.
+            Kubernetes 1.35 and 1.36 had OpenShift's patches; 1.29 to 1.34 were conda-forge's builds.
             """
         return ["## Default versions", introduction, table(["Component", "Version", "End of life"], rows)]
     }
