@@ -1,5 +1,5 @@
 # The profile of an appliance's own cluster. The hub is part of the system, and needs no layer.
-# `build` replaces 1.0.0 and 1.33.6 with the versions that it builds.
+# `build` replaces 1.0.0 and KUBERNETES with the versions that it builds.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:
@@ -11,7 +11,7 @@ spec:
   version: 1.0.0
   layers:
     - {name: os, type: os, pack: {name: appliance, version: 1.0.0}}
-    - {name: k8s, type: k8s, pack: {name: edge-k8s, version: 1.33.6}}
+    - {name: k8s, type: k8s, pack: {name: edge-k8s, version: KUBERNETES}}
     - name: cni
       type: cni
       pack: {name: flannel, version: v0.27.4, registry: flannel}
