@@ -130,6 +130,6 @@ def check_clusterctl(test: Scenario, hosts: list[Host]):
     environment = {"HOME": str(test.lab.directory), "CLUSTERCTL_DISABLE_VERSIONCHECK": "true"}
     tree = execute(*command, "--show-templates", "--kubeconfig", test.lab.site.kubeconfig, env=environment)
     test.say(f"\n{tree}")
-    rows = [line for line in tree.splitlines() if "Machine/" in line]
+    rows = [line for line in tree.splitlines() if "─Machine/" in line]
     holds = len(rows) == len(hosts) and all("True" in row for row in rows) and "MachineDeployment/" in tree
     test.check("`clusterctl describe cluster` shows each host as a ready Machine", holds)

@@ -60,7 +60,10 @@ def check_shortcut(test: Scenario):
 def patch_etcd(test: Scenario, hosts: list[Host]):
     """Follows that plan's remedy."""
     test.lab.hub.corbel("image", "push", releases.image(ETCD_IMAGE), ETCD_IMAGE)
-    values = {"cluster": {"config": {"clusterConfiguration": {"etcd": {"local": {"imageTag": f"{ETCD}-0"}}}}}}
+    # Before 3.5.20, etcd did not store that a learner was promoted. etcd 3.6 repairs that from the last Raft snapshot,
+    # and does not start without one. A cluster in use has one after 10,000 writes, but this one is minutes old.
+    local = {"imageTag": f"{ETCD}-0", "extraArgs": [{"name": "snapshot-count", "value": "500"}]}
+    values = {"cluster": {"config": {"clusterConfiguration": {"etcd": {"local": local}}}}}
     update = test.propose(test.lab.change("1.0.1", k8s={"values": json.dumps(values)}))
     with test.under_traffic():
         test.roll_out(update)
