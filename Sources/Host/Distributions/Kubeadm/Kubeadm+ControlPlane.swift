@@ -50,18 +50,56 @@ extension Kubeadm {
     /// Replaces the manifests of an etcd member and an API server that do not start, for example because of an unknown
     /// flag.
     func repairControlPlane(_ node: NodeSpecification) -> [HostStep] {
-        let steps = [
+        let etcd = HostStep(
+            "write the manifest of an unresponsive etcd member", renderEtcd, onlyIf: Self.canRenderEtcd,
+            unless: [.datastoreMemberVotes(node.nodeName)], gracePeriod: Self.staticPodGracePeriod)
+        let others = HostStep(
+            "write the manifests of the control plane", renderManifests, unless: [.localAPIServerReady],
+            gracePeriod: Self.staticPodGracePeriod)
+        return [etcd] + restoreEtcdVersion(node) + (node.isWitness ? [] : [others])
+    }
+
+    /// Returns an etcd member that does not start with another version to the configured one.
+    ///
+    /// etcd changes the format of its data only once all members run the next minor version, and the previous one then
+    /// refuses to start. So a member that does not start with the configured version either gets its manifest back.
+    func restoreEtcdVersion(_ node: NodeSpecification) -> [HostStep] {
+        let manifest = Self.manifest(of: "etcd")
+        let saved = Self.stateDirectory + "/unresponsive-etcd.yaml"
+        let votes = HostCondition.datastoreMemberVotes(node.nodeName)
+        func copy(_ source: String, to target: String) -> HostStep.Operation {
+            .shell("cp -p \(source) \(target) && sync", timeout: Self.stepTimeout)
+        }
+        let differs = [.fileExists(Self.etcdLog), .fileHasContent(manifest), Self.etcdHasConfiguredImage(false)]
+        // A member that keeps running may only be waiting for a quorum, unless the others have one.
+        let save = [
             HostStep(
-                "write the manifest of an unresponsive etcd member",
-                kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout),
-                onlyIf: Self.canRenderEtcd,
-                unless: [.datastoreMemberVotes(node.nodeName)],
-                gracePeriod: Self.staticPodGracePeriod),
+                "save the manifest of a crashing etcd member", copy(manifest, to: saved), onlyIf: differs,
+                unless: [votes, Self.etcdKeepsRunning], gracePeriod: Self.staticPodGracePeriod),
             HostStep(
-                "write the manifests of the control plane", renderManifests, unless: [.localAPIServerReady],
+                "save the manifest of an unresponsive etcd member", copy(manifest, to: saved),
+                onlyIf: differs + [.apiServerReady], unless: [votes, .fileHasContent(saved)],
                 gracePeriod: Self.staticPodGracePeriod),
         ]
-        return node.isWitness ? [steps[0]] : steps
+        // A kubelet that has reached no API server since its start does not replace a static pod that has changed.
+        let reload = HostStep("restart kubelet for etcd", .restartService(Self.kubeletService), mayFail: true)
+        let trial = [
+            HostStep("write the manifest of the configured etcd version", renderEtcd), sync, reload,
+            HostStep("wait for the configured etcd version", .waitFor(votes, timeout: Self.stepTimeout), mayFail: true),
+            HostStep("restore the saved manifest of etcd", copy(saved, to: manifest)), reload,
+        ].map {
+            HostStep($0.name, $0.operation, onlyIf: [.fileHasContent(saved)], unless: [votes], mayFail: $0.mayFail)
+        }
+        let remove = HostStep("remove the saved manifest of etcd", .remove(path: saved), onlyIf: [.fileExists(saved)])
+        return save + trial + [remove]
+    }
+
+    /// kubeadm reports success while the other members have a quorum, even if this one keeps crashing. A retry would
+    /// only leave the cluster without this member for longer.
+    func waitForEtcd(_ node: NodeSpecification) -> HostStep {
+        HostStep(
+            "wait for this host's etcd member",
+            .waitFor(.datastoreMemberVotes(node.nodeName), timeout: Self.stepTimeout), startErrors: ["timed out"])
     }
 
     /// Gives etcd the layer's quota without `kubeadm upgrade`, which fails while etcd is full.
@@ -72,19 +110,27 @@ extension Kubeadm {
         }
         return [
             HostStep(
-                "write the manifest of etcd with its new quota",
-                kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout), onlyIf: Self.canRenderEtcd,
+                "write the manifest of etcd with its new quota", renderEtcd, onlyIf: Self.canRenderEtcd,
                 unless: [.fileContains(Self.manifest(of: "etcd"), text: "--quota-backend-bytes=\(quota)\n")])
         ]
     }
 
     /// The member has to keep its version, since its data may not work with an earlier one.
-    static let canRenderEtcd: [HostCondition] = [
-        .fileExists(etcdLog),
+    static let canRenderEtcd: [HostCondition] = [.fileExists(etcdLog), etcdHasConfiguredImage(true)]
+
+    /// The brackets keep grep from finding itself.
+    private static let etcdKeepsRunning = HostCondition.shell(
+        "process=$(grep -lszx '[-]-data-dir=\(etcdDataDirectory)' /proc/[0-9]*/cmdline | head -n 1); "
+            + "sleep 10; [ -e \"$process\" ]")
+
+    /// Holds for neither value if kubeadm fails.
+    private static func etcdHasConfiguredImage(_ expected: Bool) -> HostCondition {
         .shell(
             "image=$(kubeadm config images list --config \(configurationPath) | grep /etcd:) && "
-                + "grep -qF \"$image\" /etc/kubernetes/manifests/etcd.yaml"),
-    ]
+                + "\(expected ? "" : "! ")grep -qF \"$image\" \(manifest(of: "etcd"))")
+    }
+
+    var renderEtcd: HostStep.Operation { kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout) }
 
     /// Needs no API server.
     var renderManifests: HostStep.Operation {

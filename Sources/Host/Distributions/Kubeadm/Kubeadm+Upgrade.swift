@@ -14,7 +14,9 @@ extension Kubeadm {
         let applies = isFirst && node.runsAPIServer
         var first = removeObsoleteFlag(node)
         if node.role == .controlPlane { first += try startControlPlane(node) }
-        if node.runsAPIServer { first += pointKubelet(at: node.balancer) + waitForControlPlane(node) }
+        if node.runsAPIServer {
+            first += pointKubelet(at: node.balancer) + [waitForEtcd(node)] + waitForControlPlane(node)
+        }
         first += renderWitnessEtcd(node, onlyIf: [.fileExists(Self.etcdLog)])
         if applies {
             // kubeadm refuses to apply while a control-plane node is not Ready.
@@ -90,13 +92,14 @@ extension Kubeadm {
         let manifests = HostStep(
             "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
             unless: [.fileContains(Self.manifest(of: "kube-apiserver"), text: image)])
-        let steps = try files(node) + [clearApplied] + (node.runsAPIServer ? [manifests, sync] : [])
+        let etcd = node.role == .controlPlane ? restoreEtcdVersion(node) : []
+        let steps = try files(node) + [clearApplied] + etcd + (node.runsAPIServer ? [manifests, sync] : [])
         return UndoPlan(
             steps: steps, cannotBeUndone: irreversibleChanges(node, from: current),
             inspection: node.role == .controlPlane ? Self.reportUpgradedEtcd : nil)
     }
 
-    /// kubeadm never downgrades etcd. Only the member's manifest shows whether the upgrade came that far.
+    /// A member that runs is never downgraded. Only its manifest shows whether the upgrade came that far.
     private static let reportUpgradedEtcd = """
         set -eu
         tag() { sed -n 's|.*/etcd:||p' | grep .; }
@@ -127,19 +130,21 @@ extension Kubeadm {
     ) throws -> [HostStep] {
         let isControlPlane = node.runsAPIServer
         let values = try KubeadmValues(node)
-        let options = (isControlPlane ? ["--patches=\(values.initPatches)"] : []) + values.ignoringPreflightErrors()
+        let options = (isControlPlane ? ["--patches=\(values.initPatches)"] : []) + values.ignoringErrorsInUpgrades
         var steps = [clearApplied] + first
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
         if isControlPlane { steps.append(publish) }
         // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the API server is ready, the
         // older ones are no longer needed.
         steps.append(HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")))
-        if isControlPlane, !words.contains("--etcd-upgrade=false") { steps.append(checkRoomForEtcdCopy) }
+        let changesEtcd = isControlPlane && !words.contains("--etcd-upgrade=false")
+        if changesEtcd { steps.append(checkRoomForEtcdCopy) }
         steps.append(
             HostStep(
                 "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + options, timeout: Self.imagePullTimeout),
-                clusterErrors: Self.clusterChecks))
+                clusterErrors: Self.clusterChecks, startErrors: Self.etcdErrors))
         steps += try removeFormerPolicies(node)
+        if changesEtcd { steps.append(waitForEtcd(node)) }
         // kubeadm only waits until the new API server's pod runs.
         if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
         if restartsNode { steps.append(restartKubelet) }
@@ -166,6 +171,9 @@ extension Kubeadm {
     private static let clusterChecks = [
         "[ERROR CreateJob]", "[ERROR ControlPlaneNodesReady]", "[ERROR CoreDNS", "[ERROR ImagePull]",
     ]
+
+    /// What kubeadm reports after it has rolled etcd back itself. With one member, each retry would be an outage.
+    private static let etcdErrors = ["upgrade the etcd cluster", "local etcd cluster", "for component etcd"]
 
     /// Uploads the configuration to the cluster's ConfigMaps, from which `kubeadm upgrade` reads it.
     private var publish: HostStep {

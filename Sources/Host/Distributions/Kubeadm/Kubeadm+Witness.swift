@@ -35,16 +35,12 @@ extension Kubeadm {
             HostStep(
                 "wait until etcd keeps its quorum without this member",
                 .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout)),
-            HostStep(
-                "write the manifest of etcd", kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout),
-                onlyIf: conditions),
+            HostStep("write the manifest of etcd", renderEtcd, onlyIf: conditions),
             sync,
             HostStep(
                 "wait for the mirror pod of etcd",
                 .waitFor(.mirrorPodsCurrent(["etcd"], node: node.nodeName), timeout: Self.stepTimeout)),
-            HostStep(
-                "wait for the etcd member to vote",
-                .waitFor(.datastoreMemberVotes(node.nodeName), timeout: Self.stepTimeout)),
+            waitForEtcd(node),
         ]
     }
 }

@@ -24,18 +24,27 @@ struct KubeadmValues {
         kubeProxyConfiguration = config["kubeProxyConfiguration"]
     }
 
+    private var ignoredPreflightErrors: [String] {
+        [initConfiguration, joinConfiguration]
+            .flatMap { $0["nodeRegistration", "ignorePreflightErrors"]?.stringList ?? [] }
+            .map { $0.lowercased() == "all" ? "all" : $0 }
+    }
+
     /// Returns the arguments with which kubeadm ignores the layer's preflight errors, and `others`.
-    ///
-    /// `kubeadm upgrade` reads neither the InitConfiguration nor the JoinConfiguration, but repeats the check of the
-    /// kernel and its cgroups from Kubernetes 1.35 on.
-    func ignoringPreflightErrors(and others: [String] = []) -> [String] {
-        let given = [initConfiguration, joinConfiguration].flatMap {
-            $0["nodeRegistration", "ignorePreflightErrors"]?.stringList ?? []
-        }
-        let names = Set(given + others).sorted()
+    func ignoringPreflightErrors(and others: [String]) -> [String] {
         // kubeadm refuses other names beside this one.
-        if names.contains(where: { $0.lowercased() == "all" }) { return ["--ignore-preflight-errors=all"] }
-        return names.map { "--ignore-preflight-errors=\($0)" }
+        Self.ignoring(ignoredPreflightErrors.contains("all") ? ["all"] : ignoredPreflightErrors + others)
+    }
+
+    /// The same for `kubeadm upgrade`, which reads neither the InitConfiguration nor the JoinConfiguration, but repeats
+    /// the check of the kernel and its cgroups from Kubernetes 1.35 on. There, `all` would also turn off the checks of
+    /// the cluster's health.
+    var ignoringErrorsInUpgrades: [String] {
+        Self.ignoring(ignoredPreflightErrors.map { $0 == "all" ? "SystemVerification" : $0 })
+    }
+
+    private static func ignoring(_ names: [String]) -> [String] {
+        Set(names).sorted().map { "--ignore-preflight-errors=\($0)" }
     }
 
     /// Returns the problems that would affect every node.

@@ -29,7 +29,8 @@ struct StepRunner: Sendable {
                 logger.notice("an optional step failed", metadata: ["step": "\(step.name)", "error": "\(failure)"])
             } catch let failure as HostFailure {
                 let isClusterAtFault = step.clusterErrors.contains { failure.message.contains($0) }
-                throw HostFailure(isClusterAtFault ? .unavailable : failure.kind, "\(step.name): \(failure.message)")
+                let kind = step.startErrors.contains { failure.message.contains($0) } ? .startFailed : failure.kind
+                throw HostFailure(isClusterAtFault ? .unavailable : kind, "\(step.name): \(failure.message)")
             }
         }
     }
@@ -126,7 +127,7 @@ struct StepRunner: Sendable {
             guard effects.time.uptime < deadline else {
                 // Other pods provide the pod network, so its absence is attributed to the cluster.
                 let kind: HostFailure.Kind = await conditions.lacksOnlyNetwork(condition) ? .unavailable : .timeout
-                throw HostFailure(kind, "timed out waiting for \(condition)")
+                throw HostFailure(kind, "timed out after \(timeout.goNotation) waiting until \(condition.summary)")
             }
             try await effects.time.sleep(for: .milliseconds(500))
         }

@@ -10,6 +10,8 @@ public struct HostFailure: Error, Sendable, Hashable {
         /// The cluster is unavailable: its API server is unreachable, or the datastore has no quorum.
         case unavailable
         case commandFailed
+        /// A component has not started in time after a change. Retrying would not help.
+        case startFailed
         /// A step of the user's stages has failed.
         case stageFailed
         /// New site properties were refused, or undone after their trial.
@@ -27,7 +29,7 @@ public struct HostFailure: Error, Sendable, Hashable {
             case .noSpace: .noSpace
             case .digestMismatch: .digestMismatch
             case .network: .network
-            case .timeout: .timeout
+            case .timeout, .startFailed: .timeout
             case .unavailable: .unavailable
             case .commandFailed: .commandFailed
             case .stageFailed: .stageFailed
@@ -42,7 +44,7 @@ public struct HostFailure: Error, Sendable, Hashable {
         var isTransient: Bool {
             switch self {
             case .network, .timeout, .unavailable, .commandFailed, .io, .digestMismatch: true
-            case .noSpace, .stageFailed, .siteFailed, .invalid, .notFound, .cancelled: false
+            case .noSpace, .startFailed, .stageFailed, .siteFailed, .invalid, .notFound, .cancelled: false
             }
         }
 
@@ -51,7 +53,8 @@ public struct HostFailure: Error, Sendable, Hashable {
         var cause: HostTaskStatus.Cause {
             switch self {
             case .network, .unavailable, .notFound, .invalid, .cancelled: .cluster
-            case .noSpace, .digestMismatch, .timeout, .commandFailed, .stageFailed, .siteFailed, .io: .host
+            case .noSpace, .digestMismatch, .timeout, .commandFailed, .startFailed, .stageFailed, .siteFailed, .io:
+                .host
             }
         }
     }
@@ -69,7 +72,7 @@ public struct HostFailure: Error, Sendable, Hashable {
     /// Attributes the failure of an operation that needs the cluster, such as a join. While the cluster is unavailable,
     /// a timeout or a failed command becomes `unavailable`, which does not count against the host.
     public func attributed(isClusterAvailable: Bool) -> HostFailure {
-        guard kind == .timeout || kind == .commandFailed, !isClusterAvailable else { return self }
+        guard [.timeout, .commandFailed, .startFailed].contains(kind), !isClusterAvailable else { return self }
         return HostFailure(.unavailable, message, cannotBeUndone: cannotBeUndone)
     }
 }

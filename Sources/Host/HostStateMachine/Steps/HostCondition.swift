@@ -32,3 +32,26 @@ public enum HostCondition: Sendable, Hashable {
     /// `sh -c` exits with status 0.
     case shell(String)
 }
+
+extension HostCondition {
+    /// The condition as a clause for messages, such as "the node edge-1 is Ready". It has no file's content.
+    public var summary: String {
+        switch self {
+        case .fileExists(let path): "\(path) exists"
+        case .fileHasContent(let path), .fileContains(let path, _): "\(path) is written"
+        case .fileIs(let file): "\(file.path) is written"
+        case .serviceRuns(let name): "\(name) runs"
+        case .apiServerReady: "an API server is ready"
+        case .localAPIServerReady: "this host's API server is ready"
+        case .mirrorPodsCurrent(let pods, _): "the mirror pods of \(pods.joined(separator: ", ")) are up to date"
+        case .nodeRegistered(let name): "the node \(name) is registered"
+        case .nodeReady(let name): "the node \(name) is Ready"
+        case .datastoreMemberVotes(let name): "the member \(name) responds and votes"
+        case .datastoreKeepsQuorum(let name): "the other members have a quorum without \(name)"
+        case .hasVersion(let program, let version): "\(program) has version \(version)"
+        case .certificateIsValid(let paths, _), .certificateIsIssued(let paths, _):
+            "\(paths.joined(separator: " or ")) is renewed"
+        case .shell: "the check succeeds"
+        }
+    }
+}

@@ -44,12 +44,14 @@ public struct HostStep: Sendable, Hashable {
     public var gracePeriod: Duration
     /// Substrings of an error that attribute the failure to the cluster instead of the host.
     public var clusterErrors: [String]
+    /// Substrings of an error that show that a component does not start, so that the task is not retried.
+    public var startErrors: [String]
     /// Whether the following steps run even if this one fails.
     public var mayFail: Bool
 
     public init(
         _ name: String, _ operation: Operation, onlyIf: [HostCondition] = [], unless: [HostCondition] = [],
-        gracePeriod: Duration = .zero, clusterErrors: [String] = [], mayFail: Bool = false
+        gracePeriod: Duration = .zero, clusterErrors: [String] = [], startErrors: [String] = [], mayFail: Bool = false
     ) {
         self.name = name
         self.operation = operation
@@ -57,6 +59,7 @@ public struct HostStep: Sendable, Hashable {
         self.unless = unless
         self.gracePeriod = gracePeriod
         self.clusterErrors = clusterErrors
+        self.startErrors = startErrors
         self.mayFail = mayFail
     }
 }

@@ -159,7 +159,7 @@ struct ContractTests {
         #expect(!upgrade.contains { $0.operation == restart })
         let undo = try own.undoUpgrade(node(role, "1.32.9"), from: "1.33.6")
         #expect(undo.cannotBeUndone.isEmpty == (role == .worker))
-        for step in undo.steps {
+        for step in undo.steps where !step.mayFail {
             if case .waitFor = step.operation { Issue.record("\(step.name)") }
         }
     }

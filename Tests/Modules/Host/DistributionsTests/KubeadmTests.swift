@@ -309,7 +309,7 @@ struct KubeadmTests {
         // Other hosts' API servers may be ready first, but kubeadm applies nothing while this node is not Ready.
         let applies = role == .controlPlane && isFirst
         let waits = commands(steps).prefix { !$0.hasPrefix("kubeadm upgrade") }.filter { $0.hasPrefix("wait") }
-        let local = role == .controlPlane ? ["mirrorPodsCurrent", "localAPIServerReady"] : []
+        let local = role == .controlPlane ? ["datastoreMemberVotes", "mirrorPodsCurrent", "localAPIServerReady"] : []
         #expect(
             waits.map { String($0.dropFirst("wait ".count).prefix { $0 != "(" }) } == local
                 + (applies ? ["nodeReady"] : []) + ["apiServerReady"])
@@ -387,18 +387,20 @@ struct KubeadmTests {
         }
         let kubeadm = Kubeadm()
         let upgrade = try kubeadm.upgrade(node, from: node.kubernetesVersion, isFirst: true)
-        for steps in [upgrade, try kubeadm.configure(node), try kubeadm.restore(node)] {
-            let command = try #require(commands(steps).first { $0.contains("--ignore-preflight-errors=") })
-            #expect(command.contains("--ignore-preflight-errors=\(errors.last)"))
-            #expect(errors.last != "all" || !command.contains("DirAvailable"))
+        for steps in [upgrade, try kubeadm.configure(node)] {
+            let command = try #require(commands(steps).first { $0.hasPrefix("kubeadm upgrade") })
+            #expect(command.hasSuffix("--ignore-preflight-errors=SystemVerification"), "the cluster is still checked")
         }
+        let restore = try #require(commands(try kubeadm.restore(node)).first { $0.contains("--ignore-preflight") })
+        #expect(restore.contains("--ignore-preflight-errors=\(errors.last)"))
+        #expect(restore.contains("DirAvailable") == (errors.last != "all"))
     }
 
     @Test("A changed configuration restarts kubelet unless the caller does so", arguments: [true, false])
     func restartsNode(_ restarts: Bool) throws {
         for role in [HostPool.Role.controlPlane, .worker] {
             let steps = try Kubeadm().configure(Self.node(role), restartsNode: restarts)
-            let restart = steps.first { $0.operation == .restartService("kubelet") }
+            let restart = steps.first { $0.name == "restart kubelet" }
             #expect((restart != nil) == restarts)
             #expect(restart?.unless.isEmpty != true, "kubelet keeps running if nothing has changed")
         }
@@ -416,9 +418,9 @@ struct KubeadmTests {
     func reportsIrreversibleChanges() throws {
         let minor = try Kubeadm().undoUpgrade(Self.node(), from: "1.34.1")
         let phases = commands(minor.steps).filter { $0.hasPrefix("kubeadm") }
-        #expect(phases == ["kubeadm init phase control-plane all \(config)"])
-        #expect(
-            !commands(minor.steps).contains { $0.hasPrefix("wait") }, "the cluster may need the configuration first")
+        #expect(phases == ["etcd local", "control-plane all"].map { "kubeadm init phase \($0) \(config)" })
+        let required = commands(minor.steps.filter { !$0.mayFail })
+        #expect(!required.contains { $0.hasPrefix("wait") }, "the cluster may need the configuration first")
         #expect(minor.cannotBeUndone.count == 2)
         #expect(try Kubeadm().undoUpgrade(Self.node(), from: "1.33.7").cannotBeUndone == [])
         #expect(try Kubeadm().undoUpgrade(Self.node(.worker), from: "1.34.1").cannotBeUndone == [])

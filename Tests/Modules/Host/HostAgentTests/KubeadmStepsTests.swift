@@ -2,6 +2,7 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import Synchronization
 import TestSupport
 import Testing
 
@@ -182,6 +183,59 @@ struct KubeadmStepsTests {
         #expect(try await !run(try Kubeadm().configure(node()), &disk).contains(render), "nothing has changed")
         let lines = try await run(try Kubeadm().configure(node(maxPods: 150)), &disk)
         #expect(lines.first == render, "before anything waits for the cluster")
+    }
+
+    /// Returns a control-plane host whose etcd member responds at some times.
+    private func host(
+        _ disk: [String: String], _ commands: RecordedCommands, responds: @escaping @Sendable () -> Bool
+    ) throws -> TestHost {
+        var host = try TestHost(files: disk, commands: commands) { _ in
+            guard responds() else { throw StatusError(.serviceUnavailable, "connection refused") }
+            return HTTPResponse(["members": [["ID": "1", "name": .string(TestHost.name)]]])
+        }
+        host.skippingTime = SkippingClock()
+        return host
+    }
+
+    @Test("An upgrade fails without a retry if kubeadm succeeds, but the etcd member stays down")
+    func failsWithoutEtcd() async throws {
+        let host = try host(Self.controlPlane, RecordedCommands(.exited(0))) { false }
+        let steps = try Kubeadm().upgrade(node(), from: "1.32.9", isFirst: true)
+        let failure = await #expect(throws: HostFailure.self) {
+            try await host.steps.run(Array(steps.drop { $0.name != "run kubeadm upgrade" }))
+        }
+        #expect(failure?.kind == .startFailed)
+        #expect(failure?.message.hasSuffix("until the member \(TestHost.name) responds and votes") == true)
+    }
+
+    @Test(
+        "A rollback leaves an etcd member with the version that starts, and with the next one if neither does",
+        arguments: [("next", "next"), ("previous", "previous"), ("neither", "next")])
+    func restoresEtcdVersion(working: String, expected: String) async throws {
+        let saved = "/etc/kubernetes/corbel/unresponsive-etcd.yaml"
+        let version = Mutex("next")
+        let commands = RecordedCommands { command in
+            let line = command.arguments.joined(separator: " ")
+            if line.contains("phase etcd local") { version.withLock { $0 = "previous" } }
+            if line.contains("cp -p \(saved)") { version.withLock { $0 = "next" } }
+            return CommandResult(.exited(0))
+        }
+        var disk = Self.controlPlane
+        disk[saved] = "a pod"
+        let host = try host(disk, commands) { version.withLock { $0 == working } }
+        try await host.steps.run(try Kubeadm().undoUpgrade(node(), from: "1.34.2").steps)
+        #expect(version.withLock { $0 } == expected)
+        #expect(host.files.texts[saved] == nil)
+    }
+
+    @Test("Without a quorum, a rollback touches only an etcd member that crashes", arguments: [true, false])
+    func sparesWaitingEtcd(crashes: Bool) async throws {
+        let commands = RecordedCommands { command in
+            CommandResult(.exited(crashes && command.arguments.last?.contains("/proc/") == true ? 1 : 0))
+        }
+        let host = try host(Self.controlPlane, commands) { false }
+        try await host.steps.run(try Kubeadm().undoUpgrade(node(), from: "1.34.2").steps)
+        #expect(commands.lines.contains { $0.contains("cp -p \(Self.manifest("etcd"))") } == crashes)
     }
 
     @Test("The manifests of components that are only starting are left alone", arguments: [100, 1000])

@@ -218,7 +218,7 @@ struct JoiningTests {
     func attributesJoinFailures() {
         for kind in HostFailure.Kind.allCases {
             let failure = HostFailure(kind, "kubeadm ended with 1")
-            let blamesCluster = kind == .timeout || kind == .commandFailed
+            let blamesCluster = kind == .timeout || kind == .commandFailed || kind == .startFailed
             #expect(failure.attributed(isClusterAvailable: false).kind == (blamesCluster ? .unavailable : kind))
             #expect(failure.attributed(isClusterAvailable: true) == failure)
         }
