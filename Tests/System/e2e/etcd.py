@@ -2,7 +2,7 @@
 
 import json
 
-from corbel_dev.lab import distribution
+from corbel_dev.lab import distribution, shell
 from corbel_dev.lab.host import Host
 
 from .scenario import Scenario
@@ -34,6 +34,14 @@ def run(host: Host, *words: str, **options) -> str:
         timeout=30,
         **options,
     )
+
+
+def put_repeatedly(host: Host, count: int):
+    """Writes one empty key many times. Starting etcdctl for each write would take minutes."""
+    pki = host.path(PKI)
+    identity = ["--cacert", pki / f"{CA}.crt", "--cert", pki / f"{CLIENT}.crt", "--key", pki / f"{CLIENT}.key"]
+    options = ["--silent", "--show-error", "--fail", "--noproxy", "*", "--parallel", "--data", '{"key": "bGFi"}']
+    shell.run("curl", *identity, *options, f"https://{host.address}:2379/v3/kv/put?[1-{count}]", timeout=600)
 
 
 def expect_members(test: Scenario, hosts: list[Host]):

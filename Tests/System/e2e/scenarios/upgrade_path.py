@@ -10,6 +10,7 @@ from corbel_dev.versions import VERSIONS
 
 from .. import checks, etcd
 from ..scenario import Scenario
+from .bad_settings import revert
 from .kubernetes_upgrade import upgrade
 from .provision import check_cluster
 
@@ -31,23 +32,43 @@ def run(test: Scenario):
     hosts = test.provision()
     boots = [checks.boot_id(host) for host in hosts]
     lab.site.kubectl("create", "secret", "generic", "till", "--from-literal=pin=1234")
+    age(test, hosts)
     check_shortcut(test)
     patch_etcd(test, hosts)
+    reverted = roll_back_etcd(test, hosts)
     for old, new in zip([KUBERNETES, *KUBERNETES_IMAGES], KUBERNETES_IMAGES):
         upgrade(test, test.propose(change_to(test, new)), hosts, hosts, old, new)
         expect_etcd(test, hosts, releases.etcd_version(new))
         check_cluster(test, hosts, new)
     pin = lab.site.get("/api/v1/namespaces/default/secrets/till")["data"]
     test.check("an encrypted Secret from the first day can be read", pin == {"pin": "MTIzNA=="})
-    test.check_api_servers_exited(hosts)
+    # An API server whose etcd is down may not exit in time.
+    test.check_api_servers_exited([host for host in hosts if host.name not in reverted])
     test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
     test.say(lab.hub.corbel("snapshot", "create", CLUSTER, timeout=600))
 
 
-def change_to(test: Scenario, version: str) -> list[dict]:
+def age(test: Scenario, hosts: list[Host]):
+    """Gives etcd the 10,000 writes of a cluster's first hours, after which each member has a Raft snapshot.
+
+    Before 3.5.20, etcd did not store that a learner was promoted, and 3.6 needs such a snapshot to repair that."""
+    etcd.put_repeatedly(hosts[0], 10_000)
+
+    def has_snapshots():
+        return all(any(host.path("/var/lib/etcd/member/snap").glob("*.snap")) for host in hosts), ""
+
+    test.expect("each etcd member has a Raft snapshot", has_snapshots)
+
+
+def etcd_values(**local) -> str:
+    return json.dumps({"cluster": {"config": {"clusterConfiguration": {"etcd": {"local": local}}}}})
+
+
+def change_to(test: Scenario, version: str, values: str = "") -> list[dict]:
     """Returns the change to a version of Kubernetes, with the etcd that its kubeadm chooses."""
     test.lab.hub.publish(systems.kubernetes(version))
-    return test.lab.change(version, k8s={"pack": {"name": "edge-k8s", "version": version}, "values": ""})
+    layer = {"pack": {"name": "edge-k8s", "version": version}, "values": values}
+    return test.lab.change("1.0.2" if values else version, k8s=layer)
 
 
 def check_shortcut(test: Scenario):
@@ -60,15 +81,28 @@ def check_shortcut(test: Scenario):
 def patch_etcd(test: Scenario, hosts: list[Host]):
     """Follows that plan's remedy."""
     test.lab.hub.corbel("image", "push", releases.image(ETCD_IMAGE), ETCD_IMAGE)
-    # Before 3.5.20, etcd did not store that a learner was promoted. etcd 3.6 repairs that from the last Raft snapshot,
-    # and does not start without one. A cluster in use has one after 10,000 writes, but this one is minutes old.
-    local = {"imageTag": f"{ETCD}-0", "extraArgs": [{"name": "snapshot-count", "value": "500"}]}
-    values = {"cluster": {"config": {"clusterConfiguration": {"etcd": {"local": local}}}}}
-    update = test.propose(test.lab.change("1.0.1", k8s={"values": json.dumps(values)}))
+    update = test.propose(test.lab.change("1.0.1", k8s={"values": etcd_values(imageTag=f"{ETCD}-0")}))
     with test.under_traffic():
         test.roll_out(update)
         test.expect_green()
     expect_etcd(test, hosts, ETCD)
+
+
+def roll_back_etcd(test: Scenario, hosts: list[Host]) -> list[str]:
+    """Tries etcd 3.6 with a flag that only 3.5 has, and returns the names of the hosts that have rolled back."""
+    values = etcd_values(extraArgs=[{"name": "enable-v2", "value": "false"}])
+    update = test.propose(change_to(test, KUBERNETES_IMAGES[0], values))
+    with test.under_traffic():
+        test.approve(update)
+        test.expect_phase(update, "Halted")
+        expect_etcd(test, hosts, ETCD)
+    phases = checks.host_phases(test.current(update))
+    reverted = [host for host, phase in phases.items() if phase == "Reverted"]
+    test.check("one host has rolled back", len(reverted) == 1, phases)
+    text = " ".join(test.lab.hub.corbel("explain", CLUSTER).split())
+    test.check("`corbel explain` names etcd", "etcd member" in text and "stays upgraded" not in text, text)
+    revert(test)
+    return reverted
 
 
 def expect_etcd(test: Scenario, hosts: list[Host], version: str):
