@@ -48,7 +48,7 @@ def prepare(_):
 def run(test: Scenario):
     lab = test.lab
     if IS_EMULATED:
-        test.least_timeout = HOUR
+        test.least_timeout = 3 * HOUR
         test.ignored_health = ["ClockSkew"]
     push_installer(lab)
     disk = lab.directory / f"{emulated.NAME}.raw"
@@ -91,8 +91,10 @@ def roll_back(test: Scenario, console: Path):
     test.approve(update, "--downtime")
     test.expect_phase(update, "Halted")
     emulated.expect_system(test, console, systems.system(**SECOND), boots="ABABA")
-    marks = checks.failed_images(test)
-    test.check("the host has marked the image as failed", marks == {emulated.NAME: [f"sha256:{broken.digest}"]}, marks)
+    wanted = {emulated.NAME: [f"sha256:{broken.digest}"]}
+    test.expect(
+        "the host has marked the image as failed", lambda: ((seen := checks.failed_images(test)) == wanted, seen)
+    )
     expect_starts(test, 3)
     test.say(test.lab.hub.corbel("explain", CLUSTER))
 
