@@ -37,7 +37,7 @@ public enum SupportMatrix {
             level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64]),
         Row(
-            level: .tested, distribution: .kubeadm, minors: 29...34, systems: ["debian-12"], networks: ["bridge"],
+            level: .tested, distribution: .kubeadm, minors: 29...36, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64], includesAgentMode: false),
         Row(
             level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["cilium"],
