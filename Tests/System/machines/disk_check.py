@@ -6,6 +6,7 @@ import re
 import subprocess
 from dataclasses import dataclass
 
+from corbel_dev.lab.disk import script_for_emulator
 from corbel_dev.lab.shell import run
 
 from .write_log import SECTOR, Replay
@@ -21,9 +22,9 @@ LABEL_SIZE = 4096
 UNFINISHED = b"Corbel: this installation is not finished\n"
 # Enough for a system on trial to use up its tries, and for the previous one to start.
 BOOTS = 4
-# Runs the script on the disk. grub-emu has no `linux` command.
+# Runs the script on the disk; see `script_for_emulator`.
 GRUB_ENTRY = """\
-function linux {
+function LINUX {
     echo "booting $5"
     exit
 }
@@ -86,6 +87,7 @@ class DiskCheck:
         key = hashlib.sha256(files).digest()
         if key not in self._boots:
             self._check_fat(files, len(partition))
+            self.disk.write(partition.start, script_for_emulator(files))
             self._boots[key] = "".join(self._run_grub() for _ in range(BOOTS))
             # GRUB has counted the tries on the disk.
             self.disk.write(partition.start, files)

@@ -12,14 +12,21 @@ MIB = 1 << 20
 SLOT_SIZE = 1024 * MIB
 DATA_SIZE = 10240 * MIB
 BOOT_VARIABLES = ["boot-0.env", "boot-1.env"]
-# grub-emu has no `linux` command, so grub.cfg calls this function instead.
+# See `script_for_emulator`.
 GRUB_ENTRY = """\
-function linux {
+function LINUX {
     echo "booting $5"
     exit
 }
 source $prefix/corbel.cfg
 """
+
+
+def script_for_emulator(data: bytes) -> bytes:
+    """Has grub.cfg, or a partition with it, call the function `LINUX` instead of loading a kernel.
+
+    From GRUB 2.12 on, grub-emu has a `linux` of its own, for kexec, and a function cannot replace a command."""
+    return data.replace(b'linux "(', b'LINUX "(')
 
 
 class Disk:
@@ -91,7 +98,8 @@ class Disk:
         run("sfdisk", disk, input="label: gpt\n" + 3 * "size=1M\n")
         self._mtools("mformat", "-T", "2048", "::")
         self._mtools("mmd", "::/corbel")
-        self._mtools("mcopy", PROJECT / "Sources/Host/ImageBuilder/Assets/grub.cfg", "::/corbel/corbel.cfg")
+        script = (PROJECT / "Sources/Host/ImageBuilder/Assets/grub.cfg").read_bytes()
+        self._mtools("mcopy", "-", "::/corbel/corbel.cfg", input=script_for_emulator(script).decode())
         self._mtools("mcopy", "-", "::/corbel/grub.cfg", input=GRUB_ENTRY)
 
     def _mtools(self, program: str, *words, **options):

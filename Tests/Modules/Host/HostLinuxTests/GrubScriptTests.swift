@@ -153,7 +153,9 @@ private struct BootDisk {
         try await run("truncate", ["--size=5M", "disk"])
         try await run("sfdisk", ["disk"], input: "label: gpt\nsize=1M\nsize=1M\nsize=1M\n")
         try await format(Self.bootPartition, with: "corbel")
-        try await run("mcopy", ["-i", Self.bootPartition, Self.script, "::/corbel/real.cfg"])
+        // From GRUB 2.12 on, the emulator has a `linux` of its own, and a function cannot replace a command.
+        let script = try await run("sed", ["s/if linux /if LINUX /", Self.script])
+        try await run("mcopy", ["-i", Self.bootPartition, "-", "::/corbel/real.cfg"], input: script)
     }
 
     private static let bootPartition = "disk@@1M"
@@ -196,9 +198,8 @@ private struct BootDisk {
     ///
     /// - Returns: The slots whose kernels it tried to load, up to the first that could be loaded.
     func start(unloadable: Slot? = nil, loadsKernel: Bool = false) async throws -> [Slot] {
-        // The emulator has no `linux` command, so the script calls this function.
         let harness = """
-            function linux {
+            function LINUX {
                 echo "load $1 $5"
                 if [ "$5" != "corbel.slot=\(unloadable?.rawValue ?? "")" ]; then exit; fi
                 \(loadsKernel)

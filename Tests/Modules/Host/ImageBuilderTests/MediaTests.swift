@@ -46,9 +46,13 @@ private struct Workshop {
     func bootInstaller(with disk: String) async throws -> String {
         try await run(
             """
+            # From GRUB 2.12 on, the emulator has a `linux` of its own, and a function cannot replace a command.
+            for medium in installer.iso \(disk); do
+                head -c 64M $medium | LC_ALL=C sed -E 's/linux( "?[(])/LINUX\\1/' | dd of=$medium bs=1M conv=notrunc
+            done
             printf '(hd0) installer.iso\\n(hd1) \(disk)\\n' > devices
             cat > grub.cfg <<'END'
-            function linux { echo "linux $1 $5 $6"; exit; }
+            function LINUX { echo "linux $1 $5 $6"; exit; }
             set root=hd0
             source /boot/grub/grub.cfg
             END
