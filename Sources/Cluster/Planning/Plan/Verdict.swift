@@ -34,6 +34,11 @@ public struct Verdict: Sendable, Hashable {
             guard plan.plan.fromRevision == nil || plan.provisioning != nil else { continue }
             for finding in plan.preflight?.content?.findings ?? []
             where finding.severity == .blocks && finding.reason != .objectRefused {
+                // Unlike an image or an object that is missing, nothing that arrives later makes an address usable.
+                if finding.reason == .addressConflict, plan.plan.fromRevision == nil {
+                    errors.append(UserFacingError("\(name): \(finding.message)", hint: finding.remedy))
+                    continue
+                }
                 warnings.append(
                     "\(name) will be provisioned, but will not work until this is fixed: \(finding.message); "
                         + finding.remedy)

@@ -5,6 +5,9 @@ public import CorbelAPI
 /// MetalLB does not know which addresses are in use. If it announces that of a host or of the API server, two machines
 /// answer for it (https://metallb.io/configuration/).
 public struct LoadBalancerAddresses {
+    /// Loopback, multicast and other addresses at which no client reaches a server (RFC 6890).
+    private static let reservedBlocks = ["0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/3", "::1/128", "ff00::/8"]
+
     /// The entries of all IPAddressPools, such as `192.0.2.16/28` or `192.0.2.20-192.0.2.29`.
     private let entries: [String]
 
@@ -40,6 +43,10 @@ public struct LoadBalancerAddresses {
         of entry: String, with hosts: [EdgeHost], of size: Int, _ network: NetworkSpec
     ) -> String? {
         guard let contains = membership(in: entry) else { return "are not an ascending range or a CIDR block" }
+        let ends = entry.split { "-/ ".contains($0) }.compactMap { IPAddress(String($0)) }
+        if let block = reservedBlocks.first(where: { block in ends.contains { membership(in: block)?($0) == true } }) {
+            return "overlap the reserved block \(block)"
+        }
         var owners: [(address: String?, name: String)] = hosts.map { ($0.address, $0.name) }
         owners.append((network.controlPlaneEndpoint?.host, "the API server"))
         // A single host answers for all addresses anyway.

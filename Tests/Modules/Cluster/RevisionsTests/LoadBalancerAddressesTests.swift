@@ -35,6 +35,8 @@ struct LoadBalancerAddressesTests {
             ("10.1.2.0/24", "podCIDR"), ("192.0.2.29-192.0.2.20", "ascending"), ("192.0.2.20-29", "ascending"),
             ("192.0.2.20", "CIDR"), ("192.0.2.20-fd00::1", "range"), ("192.0.2.20/33", "CIDR"), ("", "range"),
             ("10.0.0.0/15", "podCIDR"), ("10.0.0.1-10.2.0.1", "podCIDR"), ("10.1.255.255-10.2.0.1", "podCIDR"),
+            ("127.0.0.0/24", "reserved"), ("224.0.0.0/24", "reserved"), ("255.255.255.255/32", "reserved"),
+            ("223.255.255.1-224.0.0.1", "reserved"), ("0.0.0.0/32", "reserved"), ("ff02::1-ff02::9", "reserved"),
         ])
     func refuses(entry: String, reason: String) throws {
         let finding = try #require(findings(entry).first)
