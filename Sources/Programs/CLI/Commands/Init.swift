@@ -53,7 +53,7 @@ struct Init: TerminalCommand {
     func validate() throws {
         guard from != nil || publicKey == nil else { throw ValidationError("--public-key: requires --from") }
         guard from == nil || sources.variables.isEmpty else {
-            throw ValidationError("--from: cannot be combined with the options for building")
+            throw ValidationError("--from: cannot be combined with the options for building, such as --monitoring")
         }
         guard let hubName else { return }
         guard hubName.wholeMatch(of: #/[A-Za-z0-9][A-Za-z0-9.-]{0,252}/#) != nil else {

@@ -220,6 +220,7 @@ private enum SupportReference {
             Corbel installs these versions, which [`packaging/versions.json`](../development/versions.md) names.
             The tests have run [other builds of them](../development/lab.md#which-builds-have-run) than upstream's.
             Kubernetes 1.35 and 1.36 had OpenShift's patches; 1.29 to 1.34 were conda-forge's builds.
+            CoreDNS and Traefik have run in earlier versions. Flannel, for the appliance, has not run.
             """
         return ["## Default versions", introduction, table(["Component", "Version", "End of life"], rows)]
     }
