@@ -62,7 +62,7 @@ extension Kubeadm {
     /// Returns an etcd member that does not start with another version to the configured one.
     ///
     /// etcd changes the format of its data only once all members run the next minor version, and the previous one then
-    /// refuses to start. So a member that does not start with the configured version either gets its manifest back.
+    /// refuses to start. So if the configured version fails too, the saved manifest is restored.
     func restoreEtcdVersion(_ node: NodeSpecification) -> [HostStep] {
         let manifest = Self.manifest(of: "etcd")
         let saved = Self.stateDirectory + "/unresponsive-etcd.yaml"

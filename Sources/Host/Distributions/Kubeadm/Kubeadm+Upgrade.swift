@@ -99,7 +99,7 @@ extension Kubeadm {
             inspection: node.role == .controlPlane ? Self.reportUpgradedEtcd : nil)
     }
 
-    /// A member that runs is never downgraded. Only its manifest shows whether the upgrade came that far.
+    /// A member that responds is not downgraded. Only its manifest shows whether the upgrade came that far.
     private static let reportUpgradedEtcd = """
         set -eu
         tag() { sed -n 's|.*/etcd:||p' | grep .; }
