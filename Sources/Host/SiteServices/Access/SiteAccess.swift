@@ -8,7 +8,7 @@ import KubeClient
 import PKI
 public import ResourceClient
 
-/// Clients of the site's API servers, all of which connect through this host's balancer.
+/// Clients of the site's API servers. Most connect through this host's balancer.
 public struct SiteAccess: Sendable {
     public let effects: HostEffects
     public let directory: SiteDirectory
@@ -79,11 +79,25 @@ public struct SiteAccess: Sendable {
 
     /// Returns a client with all permissions for one API server, which bypasses the balancer.
     public func administrator(at server: SocketEndpoint) async throws -> any ResourceClient {
+        KubeClient(
+            server: "https://\(server)", httpClient: try await directClient(), registry: .site,
+            userAgent: "corbel-agent")
+    }
+
+    /// Returns the client for the leader's lease, whose requests neither depend on another host's API server nor
+    /// queue behind those of the controllers.
+    func candidate() async throws -> any ResourceClient {
+        let client = PreferredServerClient(client: try await directClient(), time: effects.time) {
+            await directory.backends()
+        }
+        return KubeClient(
+            server: PreferredServerClient.origin, httpClient: client, registry: .site, userAgent: "corbel-agent")
+    }
+
+    private func directClient() async throws -> any HTTPClient {
         var identity = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig).identity
         identity.retriesConnections = false
-        return KubeClient(
-            server: "https://\(server)", httpClient: try effects.httpClient(identity), registry: .site,
-            userAgent: "corbel-agent")
+        return try effects.httpClient(identity)
     }
 
     /// Returns the IP addresses of the cluster's hosts; none on a worker, and while no API server responds.

@@ -68,8 +68,8 @@ public struct SiteLeader: Sendable {
 
     private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
         let election = LeaderElector(
-            LeaderElection.Configuration(identity: registration.name, lease: Self.lease), client: site,
-            time: effects.time, random: effects.random, logger: logger)
+            LeaderElection.Configuration(identity: registration.name, lease: Self.lease),
+            client: try await access.candidate(), time: effects.time, random: effects.random, logger: logger)
         try await election.run(until: withdrawal) { transitions in
             leadership.startTerm(SiteLeadership.Term(number: transitions, site: site))
             defer { leadership.endTerm() }

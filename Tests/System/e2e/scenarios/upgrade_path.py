@@ -13,6 +13,7 @@ from ..scenario import Scenario
 from .bad_settings import revert
 from .kubernetes_upgrade import upgrade
 from .provision import check_cluster
+from .replace_host import LEASE
 
 ON_REQUEST = True
 KUBERNETES = programs.NEXT_KUBERNETES
@@ -46,6 +47,22 @@ def run(test: Scenario):
     test.check_api_servers_exited([host for host in hosts if host.name not in reverted])
     test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
     test.say(lab.hub.corbel("snapshot", "create", CLUSTER, timeout=600))
+    check_lease(test, hosts)
+
+
+def check_lease(test: Scenario, hosts: list[Host]):
+    """Moves the leader's connections to other hosts, as its own upgrade does, and then stalls their etcd members."""
+    before = test.lab.site.get(LEASE)["spec"]
+    [leader] = [host for host in hosts if host.name == before["holderIdentity"]]
+    leader.run("sh", "-c", "kill -KILL $(pidof kube-apiserver)")
+    ready = ["get", "--raw=/readyz", f"--server=https://{leader.address}:6443"]
+    test.expect("the leader's API server is back", lambda: (True, test.lab.site.kubectl(*ready)))
+    for host in hosts:
+        if host is not leader:
+            host.run("sh", "-c", "pid=$(pidof etcd); kill -STOP $pid; sleep 20; kill -CONT $pid")
+            test.expect_green()
+    after = test.lab.site.get(LEASE)["spec"]
+    test.check("the leader has kept its lease", after["acquireTime"] == before["acquireTime"], after)
 
 
 def age(test: Scenario, hosts: list[Host]):
