@@ -597,8 +597,8 @@ let package = Package(
         tests(
             "Modules/Cluster/ProfilesTests",
             [
-                "CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Reports", "Revisions", "Distributions",
-                "HostStateMachine", "TestSupport",
+                "CorbelAPI", "YAML", "APIMachinery", "KubeClient", "ResourceClient", "ClusterControllers", "Profiles",
+                "Reports", "Revisions", "Distributions", "HostStateMachine", "TestKubernetes", "TestSupport",
             ]),
         tests(
             "Modules/Cluster/ProvidersTests",

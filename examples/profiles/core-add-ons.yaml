@@ -36,6 +36,7 @@ spec:
       values: |
         pack:
           namespace: metallb-system
+          namespaceLabels: {metallb-system: pod-security.kubernetes.io/enforce=privileged}
         charts:
           metallb:
             # FRR is only for BGP.
@@ -77,6 +78,7 @@ spec:
       values: |
         pack:
           namespace: monitoring
+          namespaceLabels: {monitoring: pod-security.kubernetes.io/enforce=privileged}
         charts:
           kube-prometheus-stack:
             prometheus:

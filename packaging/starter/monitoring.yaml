@@ -13,6 +13,9 @@ spec:
       type: addon
       pack: {name: kube-prometheus-stack, version: @kube-prometheus-stack@}
       values: |
+        pack:
+          # The node exporter reads its host's /proc and /sys.
+          namespaceLabels: {monitoring: pod-security.kubernetes.io/enforce=privileged}
         charts:
           kube-prometheus-stack:
             prometheus:

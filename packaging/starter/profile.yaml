@@ -59,6 +59,9 @@ spec:
       installPriority: -20
       pack: {name: metallb, version: @metallb@}
       values: |
+        pack:
+          # The speakers use their hosts' network.
+          namespaceLabels: {metallb-system: pod-security.kubernetes.io/enforce=privileged}
         charts:
           metallb:
             # FRR is only for BGP.

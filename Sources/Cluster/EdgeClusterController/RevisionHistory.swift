@@ -33,10 +33,12 @@ struct RevisionHistory {
 
     /// Returns the input of the next resolution.
     func input(of cluster: EdgeCluster, in snapshot: Snapshot) -> ResolutionInput {
-        ResolutionInput(
+        var input = ResolutionInput(
             of: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
             packs: snapshot.list(Pack.self, namespace: cluster.namespace), running: running,
             newestKubernetes: newestKubernetes
         ) { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }
+        input.predatesPodSecurity = all.contains(where: \.predatesPodSecurity)
+        return input
     }
 }

@@ -98,7 +98,9 @@ struct PlanInput: Sendable {
         var described = input.cluster
         described.currentRevision = before?.currentRevision
         described.latestRevision = before?.latestRevision
-        return PlanRequest(cluster: described, objects: objects, newestKubernetes: input.newestKubernetes)
+        return PlanRequest(
+            cluster: described, objects: objects, newestKubernetes: input.newestKubernetes,
+            predatesPodSecurity: ownRevisions.contains(where: \.predatesPodSecurity))
     }
 
     private func resolved() async throws -> ResolvedRevision {

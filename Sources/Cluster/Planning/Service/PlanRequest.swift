@@ -7,20 +7,28 @@ public struct PlanRequest: Sendable {
     /// Profiles, packs, PackRegistries, Secrets, EdgeHosts, and the revision that the cluster runs.
     public var objects: [Unstructured]
     public var newestKubernetes: SemanticVersion?
+    /// As in `ResolutionInput`.
+    public var predatesPodSecurity: Bool
 
-    public init(cluster: EdgeCluster, objects: [Unstructured], newestKubernetes: SemanticVersion? = nil) {
+    public init(
+        cluster: EdgeCluster, objects: [Unstructured], newestKubernetes: SemanticVersion? = nil,
+        predatesPodSecurity: Bool = false
+    ) {
         self.cluster = cluster
         self.objects = objects
         self.newestKubernetes = newestKubernetes
+        self.predatesPodSecurity = predatesPodSecurity
     }
 
     /// The input of the resolver.
     public var input: ResolutionInput {
         let secrets = list(Secret.self)
-        return ResolutionInput(
+        var input = ResolutionInput(
             of: cluster, profiles: list(ClusterProfile.self), packs: list(Pack.self),
             running: list(ClusterRevision.self).first, newestKubernetes: newestKubernetes
         ) { name in secrets.first { $0.name == name } }
+        if predatesPodSecurity { input.predatesPodSecurity = true }
+        return input
     }
 
     /// Returns the objects of a kind.

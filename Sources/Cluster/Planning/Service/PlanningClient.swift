@@ -78,6 +78,7 @@ public final class PlanningClient: PlanningService {
     /// Sends a request, and the objects of it that the hub does not have.
     func post(_ operation: String, _ request: PlanRequest) async throws -> JSONValue {
         var body: JSONValue = ["cluster": request.cluster.json]
+        body["predatesPodSecurity"] = .bool(request.predatesPodSecurity)
         body["newestKubernetes"] = request.newestKubernetes.map { .string("\($0)") }
         return try await post(operation, body, objects: request.objects, in: request.cluster.namespace)
     }

@@ -66,7 +66,10 @@ struct RevisionRendering {
         let addresses = AddressPlan(of: input, rendered, distribution)
         ownProblems.append(contentsOf: addresses.problems)
         warnings += addresses.warnings
-        content.layers = rendered
+        let security = PodSecurityPlan(of: rendered, from: layers, isLegacy: input.predatesPodSecurity)
+        ownProblems.append(contentsOf: security.problems)
+        warnings += security.warnings
+        content.layers = security.layers
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
         }

@@ -26,7 +26,7 @@ struct UnreadValues {
             let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [
                 ["stages"], ["options", "kubernetes", "uri"], ["options", "kubernetes", "arm64Uri"],
-                MetricsServer.enabledPath, MetricsServer.imagePath,
+                MetricsServer.enabledPath, MetricsServer.imagePath, PodSecurityLevel.valuePath,
             ]
             readers += ClientConfig.paths
             readers += uses.map { $0.path.split(separator: ".").map(String.init) }

@@ -30,12 +30,17 @@ enum ImpactTable {
     private static let metricsServer = ImpactRule(
         "k8s:metricsServer.*", .noOp, "a setting of the layer metrics-server, which shows the effect")
 
+    private static let podSecurity = ImpactRule(
+        "k8s:podSecurity.enforce", .serviceRestart,
+        "the default Pod Security level: the API servers restart one by one, and check the pods created from then on")
+
     static func rule(forOSValue path: ValuePath) -> ImpactRule {
         osRules.first { covers($0.path, path) }?.rule ?? FixedRule.unused
     }
 
     static func rule(forKubernetesValue path: ValuePath, of distribution: Distribution) -> ImpactRule {
         if covers("metricsServer", path) { return metricsServer }
+        if ["podSecurity", "podSecurity.enforce"].contains(path.dotted) { return podSecurity }
         let uses = Distributions.named(distribution.rawValue)?.valueUses ?? []
         guard let row = uses.first(where: { covers($0.path, path) }) else {
             return covers("cluster", path) ? FixedRule.clusterValue : FixedRule.unused

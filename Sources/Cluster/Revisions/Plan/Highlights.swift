@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 
 /// What a reviewer should not overlook among the changed objects: new container images, new privileges, and volumes
 /// that are deleted.
@@ -7,7 +8,6 @@ enum Highlights {
     private static let hostNamespaces = [
         ("hostNetwork", "network"), ("hostPID", "processes"), ("hostIPC", "shared memory"),
     ]
-    private static let podSecurityLabel = "pod-security.kubernetes.io/enforce"
     /// The verbs with which a subject can gain permissions that it does not have.
     private static let escalatingVerbs: Set = ["bind", "escalate", "impersonate"]
 
@@ -31,22 +31,15 @@ enum Highlights {
         }
     }
 
-    /// Returns the spec of the pods that an object creates; `nil` if it creates none.
-    private static func podSpec(of object: Unstructured?) -> JSONValue? {
-        guard let spec = object?.spec else { return nil }
-        let candidates = [spec, spec["template", "spec"], spec["jobTemplate", "spec", "template", "spec"]]
-        return candidates.compactMap(\.self).first { $0["containers"] != nil }
-    }
-
     private static func containers(of object: Unstructured?) -> [JSONValue] {
-        let pod = podSpec(of: object)
+        let pod = object?.podTemplate?["spec"]
         return ["initContainers", "containers"].flatMap { pod?[$0]?.arrayValue ?? [] }
     }
 
     private static func privileges(of object: Unstructured?) -> Set<String> {
         guard let object else { return [] }
         var found: [String] = []
-        let pod = podSpec(of: object) ?? [:]
+        let pod = object.podTemplate?["spec"] ?? [:]
         found += hostNamespaces.filter { pod[$0.0] == true }.map { "uses the host's \($0.1)" }
         for volume in pod["volumes"]?.arrayValue ?? [] {
             guard let path = volume["hostPath", "path"]?.stringValue else { continue }
@@ -61,7 +54,7 @@ enum Highlights {
             if context["allowPrivilegeEscalation"] == true { found.append("allows privilege escalation") }
             if context["seccompProfile", "type"] == "Unconfined" { found.append("runs without seccomp") }
         }
-        if object.hasKind(Namespace.groupKind), object.label(podSecurityLabel) == "privileged" {
+        if object.hasKind(Namespace.groupKind), object.label(PodSecurityLevel.label) == "privileged" {
             found.append("admits privileged pods")
         }
         for container in containers(of: object) {
@@ -81,8 +74,8 @@ enum Highlights {
         func dropped(_ object: Unstructured) -> Int {
             containers(of: object).count { $0["securityContext", "capabilities", "drop"]?.stringList?.isEmpty == false }
         }
-        let accounts = [old, new].map { podSpec(of: $0)?["serviceAccountName"]?.stringValue ?? "default" }
-        let levels = [old, new].map { $0.label(podSecurityLabel) }
+        let accounts = [old, new].map { $0.podTemplate?["spec", "serviceAccountName"]?.stringValue ?? "default" }
+        let levels = [old, new].map { $0.label(PodSecurityLevel.label) }
         let phrases: [(Bool, String)] = [
             (accounts[0] != accounts[1], "runs as another service account, \(accounts[1])"),
             (dropped(new) < min(dropped(old), containers(of: new).count), "no longer drops capabilities"),

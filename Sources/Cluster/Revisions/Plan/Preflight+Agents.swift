@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 
 /// Whether the agents that hosts run now can do what a change asks of them. ``HostSoftware`` checks the next agent.
 extension Preflight {
@@ -47,11 +48,17 @@ extension Preflight {
             .blocks, .agentCapabilityMissing, host: host.name,
             message: "\(host.name) runs the agent \(agent.version), which lacks the capability "
                 + "\(capability.rawValue) that \(field) needs",
-            remedy: way)
+            remedy: way + (capability == .podSecurity ? "; until then, set that value to privileged" : ""))
     }
 }
 
 extension ClusterRevision {
     /// The capabilities that agents need for the revision, each with the path of a field that needs it.
-    var neededCapabilities: [AgentCapability: String] { Self.definition.schema.capabilities(for: ["spec": spec]) }
+    var neededCapabilities: [AgentCapability: String] {
+        var needed = Self.definition.schema.capabilities(for: ["spec": spec])
+        if PodSecurityLevel(values: self.kubernetesValues) != .privileged {
+            needed[.podSecurity] = "the Kubernetes layer's podSecurity.enforce"
+        }
+        return needed
+    }
 }

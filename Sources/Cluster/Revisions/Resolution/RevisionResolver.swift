@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Distributions
 
 /// Resolves a cluster and its profiles into the content of a revision. The module `Profiles` implements this
 /// protocol, so that reconcilers do not depend on a YAML parser.
@@ -45,6 +46,8 @@ public struct ResolutionInput: Sendable, Hashable {
     public var running: ClusterRevision?
     /// The newest Kubernetes version on any host. After an interrupted update, it may be newer than in `running`.
     public var newestKubernetes: SemanticVersion?
+    /// Whether any revision of the cluster is from before Corbel had a default Pod Security level.
+    public var predatesPodSecurity: Bool
     /// The results of the requests of earlier attempts.
     public var results: [ResolutionRequest: ResolutionResult] = [:]
     /// The hub's key for the fingerprints that identify secret values in a revision.
@@ -63,6 +66,7 @@ public struct ResolutionInput: Sendable, Hashable {
         self.secrets = secrets
         self.running = running
         self.newestKubernetes = newestKubernetes
+        predatesPodSecurity = running?.predatesPodSecurity ?? false
     }
 }
 
@@ -86,5 +90,13 @@ public struct ResolvedRevision: Sendable, Hashable {
     public init(spec: JSONValue, warnings: [Finding] = []) {
         self.spec = spec
         self.warnings = warnings
+    }
+}
+
+extension ClusterRevision {
+    /// Whether the revision is from before Corbel had a default Pod Security level. Later ones always name theirs.
+    public var predatesPodSecurity: Bool {
+        let values = self.kubernetesValues
+        return values[path: PodSecurityLevel.valuePath] == nil && !PodSecurityLevel.isConfiguredByUser(in: values)
     }
 }

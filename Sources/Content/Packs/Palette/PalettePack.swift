@@ -50,6 +50,7 @@ public struct PalettePack {
         }
         var draft = PackDraft(name: name.dnsLabel, version: version)
         draft.pack.layer = layer
+        draft.pack.isFromPalette = true
         draft.pack.displayName = json["displayName"]?.stringValue
         draft.pack.values = try await optionalText("values.yaml")
         let values = try parse(draft.pack.values.maskingMacros, of: "values.yaml")

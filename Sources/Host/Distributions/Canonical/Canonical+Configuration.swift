@@ -23,7 +23,8 @@ extension Canonical {
     /// Returns the arguments that the layer may replace.
     private func defaultArguments(of component: String, _ node: NodeSpecification) -> [String: String] {
         switch component {
-        case "kube-apiserver": hardened(.apiServer)
+        case "kube-apiserver":
+            hardened(.apiServer, hardening.arguments(enforcing: PodSecurityLevel(values: node.values)))
         case "kube-controller-manager":
             hardened(.controllerManager, ["allocate-node-cidrs": "true", "cluster-cidr": node.podCIDR])
         case "kube-scheduler": hardened(.scheduler)

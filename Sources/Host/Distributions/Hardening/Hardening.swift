@@ -54,6 +54,14 @@ public struct Hardening: Sendable {
         return flags.sorted { $0.key < $1.key }.map { (name: $0.key, value: $0.value) }
     }
 
+    /// Returns the API server's flag for a default Pod Security level, if that needs one.
+    func arguments(enforcing level: PodSecurityLevel) -> [String: String] {
+        level == .privileged ? [:] : ["admission-control-config-file": admissionPath(level)]
+    }
+
+    /// Each level has its own file, so that a change of level changes the flag, and restarts the API server.
+    private func admissionPath(_ level: PodSecurityLevel) -> String { "\(directory)/corbel-\(level.rawValue).json" }
+
     private var apiServerFlags: [String: String] {
         [
             "audit-log-compress": "true", "audit-log-maxage": "30", "audit-log-maxbackup": "10",
@@ -70,8 +78,15 @@ public struct Hardening: Sendable {
         "tlsCipherSuites": JSONValue(cipherSuites), "tlsMinVersion": .string(minimumTLSVersion),
     ]
 
-    /// The step that every control-plane host needs before its API server starts.
-    ///
+    /// The steps that every control-plane host needs before its API server starts. They cover all levels, since a
+    /// joining host takes its flags from the cluster, which may be in the middle of an update.
+    var writePolicies: [HostStep] {
+        let files = [PodSecurityLevel.baseline, .restricted].map {
+            HostFile(path: admissionPath($0), text: $0.admissionConfiguration.encodedText + "\n", mode: 0o600)
+        }
+        return [writeAuditPolicy] + files.map { HostStep("write \($0.path)", .writeFile($0)) }
+    }
+
     /// The policy records changes, reads of secrets and access to containers, but never a body. Leases and events
     /// would displace all other entries, and wear out the disk.
     var writeAuditPolicy: HostStep {

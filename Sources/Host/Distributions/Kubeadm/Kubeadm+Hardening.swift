@@ -24,6 +24,9 @@ extension KubeadmValues {
 
     private mutating func addArguments(of component: Hardening.Component, at path: [String]) {
         var arguments = Kubeadm.hardening.arguments(of: component)
+        if component == .apiServer {
+            arguments += Kubeadm.hardening.arguments(enforcing: podSecurity).map { (name: $0.key, value: $0.value) }
+        }
         // etcd does not start with cipher suites if it only speaks TLS 1.3.
         let onlyTLS13: JSONValue = ["name": "tls-min-version", "value": "TLS1.3"]
         if clusterConfiguration[path: path]?.arrayValue?.contains(onlyTLS13) == true {

@@ -114,7 +114,7 @@ extension Kubeadm {
     /// Writes the files that kubeadm and the API server read, apart from those whose inputs do not exist yet.
     func files(_ node: NodeSpecification) throws -> [HostStep] {
         [HostStep("write \(Self.configurationPath)", .writeFile(try configuration(node)))] + clientCAs(node)
-            + (node.role == .controlPlane ? [Self.hardening.writeAuditPolicy] : []) + (try writePatches(node))
+            + (node.role == .controlPlane ? Self.hardening.writePolicies : []) + (try writePatches(node))
     }
 
     /// Does the same as `clientCAs` before kubeadm has created the cluster's own CA.

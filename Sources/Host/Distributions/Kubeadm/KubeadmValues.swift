@@ -8,6 +8,7 @@ struct KubeadmValues {
     var kubeletConfiguration: JSONValue = [:]
     /// `nil` leaves kube-proxy's configuration to kubeadm.
     var kubeProxyConfiguration: JSONValue?
+    let podSecurity: PodSecurityLevel
 
     private static let known = [
         "clusterConfiguration", "initConfiguration", "joinConfiguration", "kubeletConfiguration",
@@ -17,6 +18,7 @@ struct KubeadmValues {
     init(_ node: NodeSpecification) throws {
         try node.requireValid(Self.problems(kubernetesVersion: node.kubernetesVersion, values: node.values))
         let config = node.values["cluster", "config"] ?? [:]
+        podSecurity = PodSecurityLevel(values: node.values)
         clusterConfiguration = config["clusterConfiguration"] ?? [:]
         initConfiguration = config["initConfiguration"] ?? [:]
         joinConfiguration = config["joinConfiguration"] ?? [:]

@@ -82,7 +82,7 @@ extension Rancher {
             "tls-san": [node.endpointHost], "node-label": node.labelArguments, "node-taint": node.taintArguments,
         ]
         for (key, own) in lists where !own.isEmpty { config[key] = JSONValue(Self.list(config[key]) + own) }
-        var arguments = defaultArguments
+        var arguments = defaultArguments(of: node)
         let kubeletFlags = Self.list(config["kubelet-arg"]).map { Self.parse($0).name }
         arguments["kubelet-arg"]?.merge(Reservations.flags(beside: kubeletFlags)) { $1 }
         // RKE2 puts its argument for this key first, so the default would replace it.
@@ -101,9 +101,11 @@ extension Rancher {
     }
 
     /// The arguments of components that the layer may replace.
-    private var defaultArguments: [String: [String: String]] {
+    private func defaultArguments(of node: NodeSpecification) -> [String: [String: String]] {
         [
-            Self.apiServerKey: hardened(.apiServer), "kube-controller-manager-arg": hardened(.controllerManager),
+            Self.apiServerKey: hardened(
+                .apiServer, hardening.arguments(enforcing: PodSecurityLevel(values: node.values))),
+            "kube-controller-manager-arg": hardened(.controllerManager),
             "kube-scheduler-arg": hardened(.scheduler), "kubelet-arg": hardened(.kubelet, ["cgroup-driver": "systemd"]),
             "etcd-arg": etcdArguments,
         ]

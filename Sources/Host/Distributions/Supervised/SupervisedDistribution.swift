@@ -104,7 +104,7 @@ extension SupervisedDistribution {
     private func prerequisites(_ node: NodeSpecification) -> [HostStep] {
         guard node.role == .controlPlane else { return prepare(node) }
         let writeCA = write(HostFile(path: hostCA, text: node.hostCA))
-        return prepare(node) + [writeCA, bundleClientCAs, hardening.writeAuditPolicy]
+        return prepare(node) + [writeCA, bundleClientCAs] + hardening.writePolicies
     }
 
     private func validate(_ node: NodeSpecification) throws {

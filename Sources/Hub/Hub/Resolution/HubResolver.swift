@@ -188,6 +188,7 @@ struct HubResolver: PlanningService {
         for json in [input.cluster.json] + input.objects.map(\.json) { digest.update(json.encoded) }
         let key =
             digest.hexadecimal + (input.newestKubernetes.map { "\($0)" } ?? "") + (input.renewalsDueBy?.rfc3339 ?? "")
+            + "\(input.predatesPodSecurity)"
         if let known = outcomes[key], try await isCurrent(known, in: project) { return known }
         let outcome = try await compute(input)
         if case .resolved(let resolved) = outcome.resolution {

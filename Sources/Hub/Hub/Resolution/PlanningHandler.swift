@@ -18,7 +18,8 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/objects   an object, which is kept in memory for this user
 ///     POST /plan/v1/namespaces/<namespace>/plan      a `ChangeRequest` with {"objects": [digest]}, and its plan
 ///     POST /plan/v1/namespaces/<namespace>/query     a `PlanQuery`, and its result
-///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes"}
+///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes",
+///                                                     "predatesPodSecurity"}
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
 ///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
 ///     POST /plan/v1/namespaces/<namespace>/packs     as `resolve`; responds with the {"packs"} that it imports
@@ -187,7 +188,8 @@ struct PlanningHandler: RequestHandler {
         try await withObjects(of: body, by: user, in: namespace) { objects in
             let request = PlanRequest(
                 cluster: EdgeCluster(json: body["cluster"] ?? [:]), objects: objects,
-                newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) })
+                newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) },
+                predatesPodSecurity: body["predatesPodSecurity"] == true)
             guard request.cluster.namespace == namespace, objects.allSatisfy({ $0.namespace == namespace }) else {
                 throw StatusError(.badRequest, "the cluster and all objects must be in the namespace \(namespace)")
             }

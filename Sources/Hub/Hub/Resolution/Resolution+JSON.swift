@@ -29,6 +29,7 @@ extension ResolutionInput {
         ]
         json["running"] = running?.json
         json["newestKubernetes"] = newestKubernetes.map { .string("\($0)") }
+        json["predatesPodSecurity"] = .bool(predatesPodSecurity)
         json["renewalsDueBy"] = renewalsDueBy.map { .string($0.rfc3339) }
         return json
     }
@@ -40,6 +41,7 @@ extension ResolutionInput {
             packs: json.list("packs").map { Pack(json: $0) }, secrets: json.list("secrets").map { Secret(json: $0) },
             running: json["running"].map { ClusterRevision(json: $0) },
             newestKubernetes: SemanticVersion(json.text("newestKubernetes")))
+        predatesPodSecurity = json["predatesPodSecurity"] == true
         renewalsDueBy = Timestamp(rfc3339: json.text("renewalsDueBy"))
         fingerprintKey = Base64.decode(json.text("fingerprintKey")) ?? []
     }

@@ -56,6 +56,8 @@ struct KubeadmTests {
     private let config = "--config /etc/kubernetes/corbel/kubeadm.json"
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
     private let policy = "write /etc/kubernetes/pki/corbel-audit-policy.json"
+    private let baseline = "write /etc/kubernetes/pki/corbel-baseline.json"
+    private let restricted = "write /etc/kubernetes/pki/corbel-restricted.json"
     private let patch = "write /etc/kubernetes/corbel/patches/etcd-corbel+strategic.json"
     private let dnsPatch = "write /etc/kubernetes/corbel/patches/corednsdeployment-corbel+strategic.json"
     private let patches = " --patches=/etc/kubernetes/corbel/patches"
@@ -262,7 +264,8 @@ struct KubeadmTests {
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "create a key", signer, policy, patch, dnsPatch, "kubeadm init phase preflight \(config)",
+                file, "create a key", signer, policy, baseline, restricted, patch, dnsPatch,
+                "kubeadm init phase preflight \(config)",
                 "write /etc/kubernetes/corbel/init-started", "kubeadm init phase certs ca \(config)", signer,
                 "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied, chain,
             ]
@@ -274,7 +277,8 @@ struct KubeadmTests {
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
-        let controlPlane: [String] = [file, signer, policy, patch, dnsPatch] + start.dropFirst() + [chain]
+        let controlPlane: [String] =
+            [file, signer, policy, baseline, restricted, patch, dnsPatch] + start.dropFirst() + [chain]
         #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
             commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]

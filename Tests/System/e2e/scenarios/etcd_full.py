@@ -162,6 +162,7 @@ def fill_disk(test: Scenario, host: Host):
 
     processes, present = running(), images()
     # fallocate takes the space faster than kubelet can evict the pod.
+    test.lab.site.kubectl("label", "--overwrite", "namespace/default", "pod-security.kubernetes.io/enforce=privileged")
     script = "for size in 1G 64M 1M 4K; do while fallocate -l $size /data/$((n += 1)); do :; done; done; sleep 3600"
     test.lab.site.kubectl(
         "create",

@@ -48,6 +48,7 @@ def run(test: Scenario):
         create_cluster(test, root)
         check_application(test, root)
         check_hosts(test)
+        check_pod_security(test, root)
         follow_next_guides(test, root)
         check_bundle(test, root)
 
@@ -93,6 +94,12 @@ def check_hosts(test: Scenario):
     test.check("the nodes run the default versions", found == 3 * [wanted], found)
     for host in test.lab.hosts.values():
         ports.check(test, host.name, host.run(*ports.COMMAND))
+
+
+def check_pod_security(test: Scenario, root: Operator):
+    pod = "kubectl run root --image=busybox --privileged --dry-run=server"
+    output = root.shell(f"corbel connect {CLUSTER} -- {pod} || true")
+    test.check("the cluster refuses a privileged pod", 'violates PodSecurity "baseline' in output, output)
 
 
 def follow_next_guides(test: Scenario, root: Operator):

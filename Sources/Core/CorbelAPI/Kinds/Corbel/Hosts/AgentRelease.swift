@@ -3,6 +3,8 @@
 public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     /// The agent can be replaced by an agent image.
     case agentImages = "AgentImages"
+    /// The agent has the API server enforce a default Pod Security level.
+    case podSecurity = "PodSecurity"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

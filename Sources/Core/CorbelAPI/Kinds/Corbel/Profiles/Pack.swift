@@ -12,6 +12,10 @@ public struct Pack: TypedResource, JSONView {
         public let registry = Field<String?>("spec.registry", "The PackRegistry that the pack comes from.", .dnsLabel)
         public let isFIPS = Field<Bool>(
             "spec.fips", "Whether the pack's publisher declares its programs to be FIPS builds.", .omitEmpty)
+        public let isFromPalette = Field<Bool>(
+            "spec.fromPalette",
+            "Whether the pack was converted from Palette's format. Its namespaces then get the Pod Security level "
+                + "that its pods need.", .omitEmpty)
         public let values = Field<String>(
             "spec.values", "The default values as YAML, kept as written.", .length(0...1_000_000))
         public let valuesSchema = Field<JSONValue?>("spec.schema", "A JSON schema of the values.", .anyObject)

@@ -141,6 +141,8 @@ public struct Finding: NestedObject {
         case probeMismatch = "ProbeMismatch"
         /// Neither kube-proxy nor the network layer implements Services.
         case noServiceProxy = "NoServiceProxy"
+        /// The Pod Security level of a namespace forbids the pods of a layer.
+        case podSecurity = "PodSecurity"
         /// kube-proxy keeps running although the network layer replaces it.
         case kubeProxyRemains = "KubeProxyRemains"
         /// A step of a stage has no effect, or may do harm.

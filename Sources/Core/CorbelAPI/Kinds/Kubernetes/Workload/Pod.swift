@@ -91,3 +91,11 @@ public struct PodLogOptions: Sendable, Hashable {
         self.tailLines = tailLines
     }
 }
+
+extension Unstructured {
+    /// The `metadata` and `spec` of the pods that the object creates, or of the Pod that it is; `nil` for others.
+    public var podTemplate: JSONValue? {
+        let candidates = [json, spec["template"], spec["jobTemplate", "spec", "template"]]
+        return candidates.compactMap(\.self).first { $0["spec", "containers"] != nil }
+    }
+}
