@@ -86,9 +86,6 @@ public struct HubRegistryHandler: RequestHandler {
     }
 
     private func collect(_ request: APIRequest) async throws -> APIResponse {
-        guard !request.isCrossOrigin else {
-            throw StatusError(.forbidden, "pages of other sites may not collect blobs")
-        }
         let project = request.parameter("project")
         try await authorizer.require("delete", in: project ?? "", request.user)
         func duration(_ name: String) throws -> Duration? {
@@ -108,7 +105,6 @@ public struct HubRegistryHandler: RequestHandler {
     }
 
     private func acceptBundle(_ request: APIRequest) async throws -> APIResponse {
-        guard !request.isCrossOrigin else { throw StatusError(.forbidden, "pages of other sites may not push bundles") }
         let project = try Self.project(of: request) ?? "default"
         try await authorizer.authorize(.push(.content(of: project)), request.user)
         var body = request.body

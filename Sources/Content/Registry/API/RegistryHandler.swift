@@ -74,9 +74,6 @@ public struct RegistryHandler: RequestHandler {
         default: break
         }
         guard let registry else { throw Self.unsupported(request) }
-        guard isRead || !request.isCrossOrigin else {
-            throw StatusError(.forbidden, "pages of other sites may not change the registry")
-        }
         let writer = RegistryWriter(registry: registry, request: request, policy: policy)
         switch route {
         case .catalog: return try await catalog(of: registry, request)

@@ -64,7 +64,7 @@ struct HubAPI: Sendable {
         let routes = try [userRoutes(), hostRoutes(), siteRoutes(), replicaRoutes(), operatorRoutes()].joined()
         let router = PathRouter(Routes(uniqueKeysWithValues: routes.map { ($0.key, $0.value) }))
         // A request passes these from the last to the first.
-        let impersonation = ImpersonationHandler(router, authorizer: hub.access.authorizer)
+        let impersonation = ImpersonationHandler(SameOriginHandler(next: router), authorizer: hub.access.authorizer)
         let sessions = hub.access.identities.endingStreams(of: impersonation)
         let revocation = RevocationHandler(sessions, objects: hub.access.hosts.objects)
         let hosts = HostLimitHandler(revocation, time: hub.environment.time)
