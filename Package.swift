@@ -393,7 +393,7 @@ let package = Package(
             "Hub/HostRegistration",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
-                "ResourceClient", "HubSync", "Provisioning", logging,
+                "ResourceClient", "ResourceStore", "HubSync", "Provisioning", logging,
             ]),
         module(
             "Hub/Hub",

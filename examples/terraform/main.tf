@@ -42,7 +42,7 @@ module "token" {
   source = "../../packaging/terraform/registration-token"
 
   namespace = var.namespace
-  spec      = { expires = var.token_expires, maxUses = 3, hostLabels = { site = "shop-1" } }
+  spec      = { expires = var.token_expires, maxUses = 3, clusterName = "shop-1", hostLabels = { site = "shop-1" } }
 }
 
 module "cluster" {

@@ -27,6 +27,9 @@ public import ResourceClient
 /// host may keep using the token after it has expired or was deleted, and its key identifies it if it has neither token
 /// nor certificate.
 ///
+/// Names are easy to guess, and a cluster trusts the names in its pools. So a name that a cluster lists, or whose
+/// EdgeHost was pre-created, needs a token that is limited to it, or a user who has compared the pairing code.
+///
 /// A new host without a valid token needs a pre-created EdgeHost, and waits unless that is approved for its key. A host
 /// that has a certificate of this hub but no EdgeHost, after a deletion or a restore of the hub, waits for approval.
 ///
@@ -47,6 +50,8 @@ public struct RegistrationHandler: RequestHandler {
     private let revisionKey: PEM
     let sessions: HostSessions
     let authorizer: HostAuthorizer
+    private let keys: HostKeyClaims
+    private let awaited: AwaitedHosts
     /// The digest of the hub's announcements of new keys; `nil` if it has made none.
     public var keyAnnouncements: String?
     /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
@@ -61,7 +66,7 @@ public struct RegistrationHandler: RequestHandler {
     public init(
         client: any ResourceClient, ca: CertificateAuthority, time: any TimeSource, random: any RandomSource,
         monitor: HeartbeatMonitor, budget: HostWriteBudget, revisionKey: PEM, sessions: HostSessions,
-        authorizer: HostAuthorizer
+        authorizer: HostAuthorizer, keys: HostKeyClaims
     ) {
         self.client = client
         self.ca = ca
@@ -72,6 +77,8 @@ public struct RegistrationHandler: RequestHandler {
         self.revisionKey = revisionKey
         self.sessions = sessions
         self.authorizer = authorizer
+        self.keys = keys
+        awaited = AwaitedHosts(client: client)
     }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
@@ -193,19 +200,27 @@ public struct RegistrationHandler: RequestHandler {
             return known
         }
         guard let existing = try await client.find(EdgeHost.self, namespace: token.namespace, name: name) else {
-            try checkValidity(of: token)
+            try await check(token, for: name)
             return try await create(name, request, from: token, labels: labels)
         }
-        if !existing.admitsWithoutToken(request) { try checkValidity(of: token) }
+        if !existing.admitsWithoutToken(request) { try await check(token, for: name) }
         try check(request, for: existing)
         // A host that registers again because a response was lost does not count as another use, and decisions made
-        // about it in the meantime remain.
-        if existing.isRegistered(with: request) { return existing }
+        // about it in the meantime remain. One that waits for lack of the right token may have got that since.
+        let isUndecided =
+            !existing.isApproved && existing.signingRequestDigest == nil && existing.certificateExpiry == nil
+        if existing.isRegistered(with: request), !(isUndecided && token.approves) { return existing }
         do {
-            try checkValidity(of: token)
+            try await check(token, for: name)
+            guard token.isLimited || existing.isApproved && existing.expectedKeyDigest != nil else {
+                throw StatusError(
+                    .unauthorized,
+                    "token: \(token.name) is not limited to \(name), whose EdgeHost exists already; approve this "
+                        + "host's pairing code, or use a token from `corbel token create --hosts \(name)`")
+            }
             // Nothing is counted either if the key was approved before, by an operator or by this handler just before
             // a crash.
-            if existing.expectedKeyDigest == nil { try await use(token) }
+            if isUndecided || existing.expectedKeyDigest == nil { try await use(token) }
         } catch let error as StatusError where error.reason == .unauthorized {
             // The EdgeHost was pre-created: it waits for approval, as it would without a token.
             guard existing.admitsWithoutToken(request) else { throw error }
@@ -281,6 +296,19 @@ public struct RegistrationHandler: RequestHandler {
                 + "this host's name in the namespace \(token.namespace): the host then waits for approval")
     }
 
+    /// Checks that a token is valid, and that its limits allow a name.
+    private func check(_ token: RegistrationToken, for name: String) async throws {
+        try checkValidity(of: token)
+        guard token.hostNames.isEmpty || token.hostNames.contains(name) else {
+            throw Self.tokenError(for: token, "is for other hosts than \(name)")
+        }
+        guard let clusterName = token.clusterName else { return }
+        let cluster = try await client.find(EdgeCluster.self, namespace: token.namespace, name: clusterName)
+        guard cluster?.listedHostKeys.contains(where: { $0.name == name }) == true else {
+            throw Self.tokenError(for: token, "is for the cluster \(clusterName), which does not list \(name)")
+        }
+    }
+
     private func checkValidity(of token: RegistrationToken) throws {
         if token.isRevoked { throw Self.tokenError(for: token, "was revoked") }
         guard let expires = token.expires, time.now < expires else {
@@ -298,8 +326,12 @@ public struct RegistrationHandler: RequestHandler {
         _ name: String, _ request: SigningRequest, from token: RegistrationToken, labels: [String: String]
     ) async throws -> EdgeHost {
         var host = EdgeHost(namespace: token.namespace, name: name)
-        host.isApproved = token.approves
-        host.signingRequestDigest = request.publicKeyDigest
+        try checkUses(of: token)
+        try await keys.requireUnclaimed(request.publicKeyDigest, for: host)
+        // Without the token's word for the key, an approval needs the pairing code.
+        let vouches = token.isLimited ? true : try await !awaited.contains(host.key)
+        host.isApproved = vouches && token.approves
+        host.signingRequestDigest = vouches ? request.publicKeyDigest : nil
         host.labels = token.hostLabels.merging(labels) { ofToken, _ in ofToken }
         host.registrationToken = token.name
         // Check the budget and the tenant's limit first: a refused host registers again, which must not count as
@@ -311,7 +343,7 @@ public struct RegistrationHandler: RequestHandler {
         try await use(token)
         host = try await client.create(host, by: "registration")
         // A new object is stored without a status.
-        host.registrationToken = token.name
+        host.registrationToken = vouches ? token.name : nil
         return host
     }
 
@@ -419,6 +451,7 @@ public struct RegistrationHandler: RequestHandler {
             now: time.now,
             validity: Self.certificateValidity, random: random)
         let end = try CertificateInfo(pem: certificate).validity.notAfter
+        try await keys.claim(request.publicKeyDigest, for: host)
         _ = try await recordStatus(request, body, on: host, certifiedUntil: end)
         let json: JSONValue = [
             "state": "Approved", "namespace": .string(host.namespace), "name": .string(host.name),

@@ -69,6 +69,10 @@ class Hub:
     def pid(self) -> int:
         return self._process.pid
 
+    def create_token(self, host: str) -> str:
+        """Returns a registration token for a host. A hub of 0.1.0 cannot limit it."""
+        return self.corbel("token", "create", *(["--hosts", host] if self.program == CORBEL else []))
+
     def stop(self):
         """Ends the hub as systemd does."""
         self._process.terminate()

@@ -125,7 +125,7 @@ class Lab:
         }
         return {
             "agent.json": json.dumps(configuration),
-            "token": token or self.hub.corbel("token", "create"),
+            "token": token or self.hub.create_token(host.name),
             "hub-ca.pem": self.hub.ca.read_text(),
         }
 

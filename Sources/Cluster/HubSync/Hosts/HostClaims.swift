@@ -132,7 +132,7 @@ public struct HostClaims {
         guard !host.isApproved else { return nil }
         return Wait(
             .hostNotApproved, "\(host.name) is not approved (\(field))", on: host.key,
-            unblockedBy: "spec.approved is set on the EdgeHost \(host.name)")
+            unblockedBy: "`corbel host approve \(host.name) --code CODE` is run with the code on its screen")
     }
 
     private static func maintenanceWait(for host: EdgeHost, field: String) -> Wait? {

@@ -4,7 +4,7 @@ import ResourceClient
 
 /// Rejects a user's approval of a key that another host of the project is approved for, or was revoked with.
 ///
-/// The machine could fetch a certificate for each name, so revoking one would not lock it out.
+/// `HostKeyClaims` would refuse the machine its second certificate, but only the machine would see why.
 struct HostKeyAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [EdgeHost.groupKind]
     let client: any ResourceClient

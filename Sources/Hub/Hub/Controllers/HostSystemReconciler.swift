@@ -134,10 +134,3 @@ struct HostSystemReconciler: Reconciler {
         }
     }
 }
-
-extension EdgeCluster {
-    /// The EdgeHosts that the pools list, with their spares.
-    var listedHostKeys: [ObjectKey] {
-        self.pools.flatMap { $0.hosts + $0.spares }.map { EdgeHost.key(namespace: self.namespace, name: $0) }
-    }
-}

@@ -20,12 +20,14 @@ struct Housekeeping: Sendable {
     var archives: (@Sendable () async throws -> Void)?
     /// Copies notifications into the timelines of their clusters.
     var timelines: (@Sendable () async throws -> Void)?
+    /// Reconciles the `HostKeyClaims`.
+    var hostKeys: (@Sendable () async throws -> Void)?
 
     /// Runs until it is cancelled.
     func run() async throws {
         try await runTogether([
             { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
-            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs, archives, timelines,
+            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs, archives, timelines, hostKeys,
         ])
     }
 }

@@ -113,7 +113,7 @@ struct HubAPI: Sendable {
         var registration = RegistrationHandler(
             client: client, ca: hub.keys.hostCA, time: time, random: hub.environment.random, monitor: hub.heartbeats,
             budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions,
-            authorizer: hub.access.hosts)
+            authorizer: hub.access.hosts, keys: HostKeyClaims(store: hub.store, client: client))
         registration.keyAnnouncements = KeyAnnouncement.digest(of: hub.keys.rotation.announcements)
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)

@@ -9,6 +9,7 @@ import HubStorage
 import Notifications
 import PKI
 import Provisioning
+import ResourceClient
 
 extension HubComponents {
     /// Returns the services that work without a request, in the order in which they start.
@@ -77,6 +78,11 @@ extension HubComponents {
                 ).run(time: time, logger: logger)
             },
             archives: ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run,
-            timelines: timeline.copyNotifications)
+            timelines: timeline.copyNotifications,
+            hostKeys: {
+                try await runPeriodically(
+                    to: "reconcile the claims on hosts' keys", every: .seconds(86_400), time: time, logger: logger,
+                    HostKeyClaims(store: store, client: client).reconcile)
+            })
     }
 }

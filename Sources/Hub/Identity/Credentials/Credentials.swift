@@ -3,6 +3,7 @@ import Accounts
 import CorbelAPI
 import Effects
 import ResourceClient
+import ResourceStore
 
 /// Issues, authenticates and removes API keys and sessions.
 struct Credentials: Sendable {

@@ -4,6 +4,7 @@ import CorbelAPI
 import Digests
 import Effects
 import ResourceClient
+import ResourceStore
 import Synchronization
 
 /// Creates the system administrator `admin`, or recovers that user, for whoever has a one-time code.

@@ -2,6 +2,7 @@ import Accounts
 import CorbelAPI
 import Effects
 import PKI
+import ResourceStore
 
 /// Checks and sets the passwords of local users.
 struct Passwords: Sendable {

@@ -1,6 +1,8 @@
 import CorbelAPI
 import Effects
 import PKI
+import ResourceClient
+import ResourceStore
 
 /// The TOTP keys of local users. A user's record is the key, a space, and the time step of the last accepted code.
 struct SecondFactors: Sendable {

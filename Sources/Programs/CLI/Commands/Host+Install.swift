@@ -172,10 +172,11 @@ private struct InstallRun: Sendable {
     func perform(_ order: InstallOrder, within limit: Duration) async throws {
         var failure: (any Error)?
         do {
-            for target in targets.values {
+            for (name, target) in targets {
                 var token = RegistrationToken(namespace: project, name: target.token.id)
                 (token.secretDigest, token.expires) = (target.token.secretDigest, context.time.now + limit)
                 (token.approves, token.maxUses) = (true, 1)
+                token.hostNames = [name]
                 _ = try await client.create(token, by: ObjectApplier.fieldManager)
             }
             let (events, continuation) = AsyncStream<InstallEvent>.makeStream()

@@ -47,6 +47,10 @@ struct InstallerCommand: ParsableCommand {
                 until its token expires, anyone who has the ISO can register hosts.
                   corbel installer download --out shop-1.iso
                   corbel installer download --out shop-1.iso --login ada
+
+                For the machines of a cluster that is declared already:
+
+                  corbel installer download --out shop-1.iso --cluster shop-1
                 For one machine with a static address:
                   corbel installer download --out till.iso --interface eno1 \\
                     --address 192.0.2.11/24 --gateway 192.0.2.1 --nameserver 192.0.2.1
@@ -74,6 +78,10 @@ struct InstallerCommand: ParsableCommand {
                 let stream = try await stored.stream(
                     userData: userData, trustedKeys: try await connection.client.imageKeys(of: project),
                     from: connection.registry, project: project)
+                var token = token
+                if let name = userData["corbel", "name"]?.stringValue, token.hosts.isEmpty, token.cluster == nil {
+                    token.hosts = [name]
+                }
                 let expiry = try await token.create(secret, lasting: .seconds(30 * 86_400), at: connection, context)
                 do {
                     try await write(stream, of: stored.file.size, to: path, context)

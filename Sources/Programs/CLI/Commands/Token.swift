@@ -31,8 +31,8 @@ struct Token: ParsableCommand {
             abstract: "Print a short-lived bearer token for the administrator or another user.",
             discussion: """
                 The token is signed with the key in DIR/pki/tokens.key, and stored nowhere. It cannot be revoked, but \
-                it expires. To invalidate all tokens, remove the key and restart the hub, which then generates a \
-                new one. What users other than the administrator can do depends on their roles.
+                it expires. To invalidate all tokens, run `corbel hub rotate-keys`. \
+                What users other than the administrator can do depends on their roles.
 
                   corbel token issue --data-dir /var/lib/corbel --ttl 10m
                   corbel token issue --data-dir /var/lib/corbel --user ada --group team
@@ -56,9 +56,11 @@ struct Token: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create a token that hosts can register with, and print it.",
             discussion: """
-                The token is printed only once: the hub stores only its digest.
+                The token is printed only once: the hub stores only its digest. Without --hosts or --cluster, it does \
+                not approve a host that a cluster already names: that host waits for `corbel host approve`.
 
                   corbel token create
+                  corbel token create --cluster shop-1
                   corbel token create --ttl 1h --no-approve --label region=north
                 """)
 

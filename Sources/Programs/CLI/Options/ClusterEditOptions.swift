@@ -148,6 +148,10 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
 
 /// The option of the commands that put hosts into a cluster.
 struct NewHostOptions: ParsableArguments, Sendable {
-    @Flag(help: "Also accept hosts that have not registered yet. They join when they have.")
+    @Flag(
+        help: """
+            Also accept hosts that have not registered yet. They join by themselves if their token is for them, as \
+            with `corbel installer download --cluster`.
+            """)
     var allowUnregistered = false
 }

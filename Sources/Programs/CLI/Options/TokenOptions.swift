@@ -27,10 +27,17 @@ struct TokenOptions: ParsableArguments, Sendable {
     @Option(name: .customLong("label"), help: "A label for the hosts, as KEY=VALUE. May be repeated.")
     var labels: [String] = []
 
+    @Option(help: ArgumentHelp("The only hosts that can register with the token.", valueName: "name,..."))
+    var hosts: [String] = []
+
+    @Option(help: ArgumentHelp("The cluster whose hosts and spares alone can register with it.", valueName: "name"))
+    var cluster: String?
+
     func validate() throws {
         guard (1...1_000_000).contains(maxUses) else {
             throw ValidationError("--max-uses: \(maxUses) is not between 1 and 1000000")
         }
+        guard hosts.isEmpty || cluster == nil else { throw ValidationError("pass either --hosts or --cluster") }
         for label in labels where !label.dropFirst().contains("=") {
             throw ValidationError("--label: \"\(label)\" is not KEY=VALUE")
         }
@@ -55,7 +62,14 @@ struct TokenOptions: ParsableArguments, Sendable {
         token.approves = !needsApproval
         token.maxUses = maxUses
         token.hostLabels = hostLabels
+        // An empty name is refused by the hub. Dropping it would turn `--hosts "$UNSET"` into no limit at all.
+        token.hostNames = hosts.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map(String.init)
+        token.clusterName = cluster
         _ = try await connection.client.create(token, by: ObjectApplier.fieldManager)
+        if let cluster, try await !connection.client.exists(EdgeCluster.key(namespace: token.namespace, name: cluster))
+        {
+            context.progress.event("warning: the token admits no host until the cluster \(cluster) exists")
+        }
         return expiry
     }
 

@@ -175,7 +175,7 @@ struct HostSessionsTests {
         observed.handler = RegistrationHandler(
             client: hub.client(observedBy: writer), ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: try hub.signer.verifier.pem,
-            sessions: hub.sessions, authorizer: hub.hosts)
+            sessions: hub.sessions, authorizer: hub.hosts, keys: hub.keys)
         let response = try await observed.register("new", PrivateKey(), token: try await hub.token())
         #expect(response.status == (isRevoked ? 409 : 201))
         let host = try await hub.host("new")

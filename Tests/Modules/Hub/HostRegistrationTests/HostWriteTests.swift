@@ -95,7 +95,7 @@ struct HostWriteTests {
         var host = EdgeHost(namespace: "default", name: "h1")
         host.json["spec", "consumerRef"] = ["name": .string(String(repeating: "x", count: 1 << 18))]
         _ = try await hub.client.create(host, by: "test")
-        let (key, token) = (PrivateKey(), try await hub.token())
+        let (key, token) = (PrivateKey(), try await hub.token(["hostNames": ["h1"]]))
         var statuses: Set<Int> = []
         for round in 0..<80 {
             let changes: JSONValue = ["address": .string("192.0.2.\(round)")]
@@ -129,7 +129,7 @@ struct HostWriteTests {
         hub.handler = RegistrationHandler(
             client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: budget, revisionKey: try hub.signer.verifier.pem,
-            sessions: hub.sessions, authorizer: hub.hosts)
+            sessions: hub.sessions, authorizer: hub.hosts, keys: hub.keys)
         let token = try await hub.token(in: "default", ["maxUses": 1])
         try budget.spend(on: largeHost("other", token: String(token.prefix { $0 != "." }), megabytes: 16))
         #expect(try await hub.register("h1", PrivateKey(), token: token).status == 429)

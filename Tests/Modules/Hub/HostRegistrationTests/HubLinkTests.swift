@@ -156,7 +156,7 @@ struct HubLinkTests {
         hub.handler = RegistrationHandler(
             client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: PEM(text: "new"),
-            sessions: hub.sessions, authorizer: hub.hosts)
+            sessions: hub.sessions, authorizer: hub.hosts, keys: hub.keys)
         try await linked { _ in }
     }
 

@@ -21,6 +21,7 @@ struct InMemoryHub {
     let signer = Signer()
     let monitor: HeartbeatMonitor
     let sessions: HostSessions
+    let keys: HostKeyClaims
     var handler: RegistrationHandler
 
     private static func isRestored(_ cluster: EdgeCluster) -> Bool { cluster.annotation("restored") != nil }
@@ -36,10 +37,11 @@ struct InMemoryHub {
         ca = try .selfSigned(commonName: "test", now: clock.now - .seconds(100 * 86_400), random: random)
         monitor = Self.monitor(client, clock)
         sessions = HostSessions(time: clock)
+        keys = HostKeyClaims(store: store, client: client)
         handler = RegistrationHandler(
             client: client, ca: ca, time: clock, random: random, monitor: monitor,
             budget: HostWriteBudget(time: clock), revisionKey: try signer.verifier.pem,
-            sessions: sessions, authorizer: hosts)
+            sessions: sessions, authorizer: hosts, keys: keys)
         for name in ["default", "other", "kube-system"] {
             _ = try await client.create(Namespace(name: name), by: "test")
         }

@@ -37,7 +37,7 @@ struct RegistrationTests {
         observed.handler = RegistrationHandler(
             client: hub.client(observedBy: authorizer), ca: hub.ca, time: hub.clock,
             random: hub.random, monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock),
-            revisionKey: try hub.signer.verifier.pem, sessions: hub.sessions, authorizer: hub.hosts)
+            revisionKey: try hub.signer.verifier.pem, sessions: hub.sessions, authorizer: hub.hosts, keys: hub.keys)
         return observed
     }
 
@@ -115,7 +115,7 @@ struct RegistrationTests {
 
     @Test("An EdgeHost names the token that its host registered with, whether or not it existed before")
     func recordsToken() async throws {
-        let token = try await hub.token()
+        let token = try await hub.token(["hostNames": ["h1", "h2"]])
         _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
         for name in ["h1", "h2"] {
             #expect(try await hub.register(name, PrivateKey(), token: token).status == 201)

@@ -68,6 +68,7 @@ private struct ShiftedClock: TimeSource {
 
     func pass(_ duration: Duration) { hours.pass(duration) }
 
-    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner`, `BlobCollector` and `ShellRecordings` sleep again.
-    func waitForSleepers() async -> Bool { await hours.waitForSleepers(4) }
+    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner`, `BlobCollector`, `ShellRecordings` and
+    /// `HostKeyClaims` sleep again.
+    func waitForSleepers() async -> Bool { await hours.waitForSleepers(5) }
 }

@@ -18,6 +18,11 @@ enum TokenForms {
             form.text(
                 "uses", "Number of hosts", value: "10", kind: .number, hint: "How many can register with it.",
                 path: "spec.maxUses", isRequired: true),
+            form.text(
+                "cluster", "Only for the cluster",
+                hint: "Without a cluster or names, a host that a cluster already lists needs your approval.",
+                path: "spec.clusterName"),
+            form.text("names", "Only for the hosts", hint: "Names, separated by commas.", path: "spec.hostNames"),
             form.checkbox(
                 "approves", "Approve hosts automatically", isOn: true,
                 hint: "Otherwise each host waits until you have compared its pairing code."),
@@ -43,6 +48,8 @@ enum TokenForms {
         token.expires = context.now + .seconds(days * 86_400)
         token.maxUses = try form.integer("uses")
         token.approves = form.isChecked("approves")
+        token.clusterName = form["cluster"].isEmpty ? nil : form["cluster"]
+        token.hostNames = form["names"].split { $0 == "," || $0.isWhitespace }.map(String.init)
         token.hostLabels = try LabelLines.labels(in: "labels", of: form)
         // The response has the secret: a redirect would need it in a URL or a cookie.
         return Submission([.create(token)]) { _ in .page(try await result(secret, in: project, context)) }

@@ -67,6 +67,7 @@ struct UserDataForm {
                 var token = RegistrationToken(namespace: project, name: secret.id)
                 (token.secretDigest, token.expires) = (secret.secretDigest, context.now + .seconds(30 * 86_400))
                 (token.approves, token.maxUses) = (true, 1000)
+                token.hostNames = [registration.name].compactMap(\.self)
                 _ = try await context.client.create(token, by: PageContext.fieldManager)
                 document["corbel", "hub", "token"] = .string(secret.text)
             }

@@ -12,6 +12,13 @@ public struct RegistrationToken: TypedResource, JSONView {
             "spec.maxUses",
             "The maximum number of hosts that may register with the token. If unset, there is no limit.",
             .range(1...1_000_000))
+        public let hostNames = Field<[String]>(
+            "spec.hostNames", "The only names that may register with the token.", .omitEmpty, .count(1...1000),
+            .each(.dnsLabel))
+        public let clusterName = Field<String?>(
+            "spec.clusterName",
+            "The EdgeCluster whose hosts and spares alone may register with the token. A token with neither this nor "
+                + "`hostNames` does not approve a host that a cluster or an EdgeHost already names.", .dnsLabel)
         public let hostLabels = Field<[String: String]>(
             "spec.hostLabels", "The labels of hosts that register with the token.", .omitEmpty)
 
@@ -33,6 +40,10 @@ public struct RegistrationToken: TypedResource, JSONView {
             .init("Revoked", field: fields.isRevoked),
             .init("Uses", field: fields.uses, otherwise: 0),
             .init("MaxUses", field: fields.maxUses),
+            .init("Cluster", field: fields.clusterName),
             .age,
         ])
+
+    /// Whether the token says which hosts it is for.
+    public var isLimited: Bool { !self.hostNames.isEmpty || self.clusterName != nil }
 }

@@ -32,6 +32,11 @@ extension EdgeCluster {
         controlPlanePool?.isProvisioned == true ? currentNames(of: [host])[0] : host
     }
 
+    /// The EdgeHosts that the pools list, with their spares.
+    public var listedHostKeys: [ObjectKey] {
+        self.pools.flatMap { $0.hosts + $0.spares }.map { EdgeHost.key(namespace: self.namespace, name: $0) }
+    }
+
     /// Whether the position of a provisioned host has passed to another name.
     public func isRetired(_ host: String) -> Bool { currentNames(of: [host]) != [host] }
 
