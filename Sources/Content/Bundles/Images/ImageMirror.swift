@@ -3,6 +3,7 @@ import CorbelAPI
 public import Effects
 import ImageFormat
 public import OCI
+public import PKI
 import Synchronization
 
 /// Announces a step, such as the upload of an image, and returns the receiver of its progress.
@@ -198,13 +199,22 @@ public struct ImageMirror: Sendable {
     /// Stores an installer's ISO.
     ///
     /// - Parameter name: A valid tag.
-    public func pushInstaller(_ path: String, files: any FileReader, as name: String) async throws -> StoredInstaller {
+    public func pushInstaller(
+        _ path: String, files: any FileReader, as name: String, signedBy signer: Signer? = nil
+    ) async throws -> StoredInstaller {
         _ = progress("reading \(path)")
         let file = try await Descriptor.describing(files.stream(path), as: .installer)
         let repository = Repository.installers(of: project)
         try await upload(path, files: files, as: file, to: repository, subject: "\(repository):\(name)")
-        try await store.writeManifest(try SourceImage.manifest(ofFile: file), tag: name, in: repository)
-        return StoredInstaller(name: name, file: file)
+        return try await tag(StoredInstaller(name: name, file: file), signedBy: signer)
+    }
+
+    /// Stores the manifest of an installer whose ISO the project has.
+    public func tag(_ installer: StoredInstaller, signedBy signer: Signer?) async throws -> StoredInstaller {
+        let signed = try installer.signed(by: signer)
+        let manifest = try SourceImage.manifest(ofFile: signed.file)
+        try await store.writeManifest(manifest, tag: installer.name, in: .installers(of: project))
+        return signed
     }
 
     /// Stores the blobs of an artifact that consists of one file.

@@ -149,7 +149,13 @@ struct SharingSync: Sendable {
         }
     }
 
-    /// Copies the images and installers that the project lacks. A tag that the project has already stays as it is.
+    private func trustedInstallers(of project: String) async throws -> [String] {
+        let keys = try await client.imageKeys(of: project)
+        return try await registry.installers(of: project, limit: .max).filter { $0.isTrusted(by: keys) }.map(\.name)
+    }
+
+    /// Copies the images and installers that the project lacks. A tag that the project has already stays as it is,
+    /// unless it names an installer that the project ignores.
     private func copyImages(from source: String, to project: String) async throws {
         let present = Set(try await registry.manifests(in: project).map { "\($0.repository)@\($0.digest)" })
         for (origin, manifests) in Dictionary(grouping: try await registry.manifests(in: source), by: \.repository) {
@@ -164,8 +170,14 @@ struct SharingSync: Sendable {
                 for blob in manifest.blobs { try await registry.copy(blob, from: registry, in: origin, to: target) }
                 try await registry.writeManifest(manifest, tag: nil, in: target)
             }
-            for tag in Set(try await registry.tags(in: origin)).subtracting(try await registry.tags(in: target)) {
+            let kept = isImage ? try await registry.tags(in: target) : try await trustedInstallers(of: project)
+            for tag in Set(try await registry.tags(in: origin)).subtracting(kept) {
                 guard let manifest = try await registry.manifest(.tag(tag), in: origin) else { continue }
+                if !isImage {
+                    // Editors of the source have no role in the project, and cannot change the source's keys.
+                    let installer = manifest.layers.first.map { StoredInstaller(name: tag, file: $0) }
+                    guard installer?.isSigned(by: try await client.imageKeys(of: source)) == true else { continue }
+                }
                 try await registry.copy(manifest, from: registry, in: origin, to: target, tag: tag)
             }
         }

@@ -108,7 +108,7 @@ extension Host {
                     entries.append(.init(name: name, macAddress: mac, userData: userData, installationID: id))
                 }
                 let order = InstallOrder(
-                    project: connection.namespace, installer: try await source.chosen(at: connection),
+                    project: connection.namespace, installer: try await source.chosen(at: connection, context),
                     trustedKeys: try await connection.client.imageKeys(of: connection.namespace), machines: entries)
                 try await run.perform(order, within: timeout.duration)
             }

@@ -7,7 +7,9 @@ import Effects
 import EffectsLinux
 import HostDisk
 import ImageBuilder
+import KubeClient
 import OCI
+import Operations
 import PKI
 import Reports
 import YAML
@@ -118,6 +120,16 @@ extension ImageCommand {
         @Flag(help: "Also store the installer in the project's registry.")
         var push = false
 
+        @Option(
+            help: ArgumentHelp(
+                "The key that signs a pushed installer. (default: that of `corbel init`)", valueName: "file"),
+            completion: .file())
+        var key: String?
+
+        func validate() throws {
+            guard push || key == nil else { throw ValidationError("--key: requires --push") }
+        }
+
         func run(in context: CommandContext) async throws -> Int32 {
             let (host, document) = try await new.host(in: context)
             let name = push ? try await nameToPush(with: document, context) : nil
@@ -136,7 +148,7 @@ extension ImageCommand {
             if let name {
                 let stored = try await context.connected(options) { connection in
                     try await context.withMirror(of: connection) {
-                        try await $0.pushInstaller(path, files: context.files, as: name)
+                        try await $0.pushInstaller(path, files: context.files, as: name, signedBy: context.signer(key))
                     }
                 }
                 context.progress.event("the console now offers \(stored.fileName) under Add hosts")
@@ -171,7 +183,9 @@ extension ImageCommand {
                 throw UserFacingError("--out: with --push, \"\(file)\" may have only letters, digits, '.', '-' and '_'")
             }
             try await context.connected(options) { connection in
-                guard try await connection.registry.installer(name, of: connection.namespace) != nil else { return }
+                let trusted = try await connection.imageKeys(including: context.signer(key))
+                let stored = try await connection.registry.installer(name, of: connection.namespace)
+                guard stored?.isTrusted(by: trusted) == true else { return }
                 throw UserFacingError(
                     "the project \(connection.namespace) has an installer \(name) already",
                     hint: "name a new file with --out")

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Bundles
 import CloudConfig
 import ContentStore
 import CorbelAPI
@@ -22,7 +23,7 @@ struct InstallerCommand: ParsableCommand {
         discussion: """
             `corbel init` stores the first installer in a project, and `corbel image iso --push` stores others.
               corbel installer download --out shop-1.iso
-            """, subcommands: [Download.self, List.self])
+            """, subcommands: [Download.self, List.self, Sign.self])
 
     struct List: TerminalCommand {
         static let configuration = CommandConfiguration(
@@ -31,10 +32,54 @@ struct InstallerCommand: ParsableCommand {
         @OptionGroup var options: GlobalOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let all = try await context.connected(options) { try await $0.registry.installers(of: $0.namespace) }
+            let all = try await context.connected(options) { try await $0.trustedInstallers(context) }
             let table = TextTable(["Name", "Size"], all.map { [$0.name, ByteCount.text($0.file.size)] })
             let json: [JSONValue] = all.map { ["name": .string($0.name), "bytes": .integer($0.file.size)] }
             context.terminal.writeResult(options.output.render(["installers": .array(json)], text: table.text))
+            return 0
+        }
+    }
+
+    struct Sign: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Sign a stored installer, such as one of Corbel 0.1.0.",
+            discussion: """
+                A project uses only the installers that one of its image keys has signed. Any editor can store an \
+                installer, so sign only one that you have made: compare its digest with that of your own ISO.
+
+                  corbel installer sign installer-0.1.0 --digest sha256:9f86d081…
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Argument(help: "The installer.")
+        var name: String
+
+        @Option(help: "The SHA-256 digest that its ISO must have.")
+        var digest: String?
+
+        @Option(
+            help: ArgumentHelp("The private key. (default: that of `corbel init`)", valueName: "file"),
+            completion: .file())
+        var key: String?
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            guard let signer = try await context.signer(key) else {
+                throw UserFacingError("there is no signing key", hint: "pass one with --key")
+            }
+            try await context.connected(options) { connection in
+                _ = try await connection.imageKeys(including: signer)
+                guard let stored = try await connection.registry.installer(name, of: connection.namespace) else {
+                    throw UserFacingError("the project \(connection.namespace) has no installer \(name)")
+                }
+                guard [stored.file.digest.description, stored.file.digest.hexadecimal].contains(digest) else {
+                    throw UserFacingError(
+                        "\(name) has the digest \(stored.file.digest)",
+                        hint: "if that is the ISO that you have made, pass it with --digest")
+                }
+                _ = try await context.withMirror(of: connection) { try await $0.tag(stored, signedBy: signer) }
+            }
+            context.terminal.writeResult(options.output.render(["signed": .string(name)], text: "\(name) signed\n"))
             return 0
         }
     }
@@ -72,7 +117,7 @@ struct InstallerCommand: ParsableCommand {
             }
             let settings = try await site.userData(in: context)
             try await context.connected(options) { connection in
-                let (project, stored) = (connection.namespace, try await source.chosen(at: connection))
+                let (project, stored) = (connection.namespace, try await source.chosen(at: connection, context))
                 let secret = RegistrationSecret(from: context.random)
                 let userData = try await source.userData(settings, token: secret, at: connection)
                 let stream = try await stored.stream(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Bundles
 import CloudConfig
 import ContentStore
 import CorbelAPI
@@ -36,8 +37,8 @@ struct InstallerOptions: ParsableArguments, Sendable {
         return userData
     }
 
-    func chosen(at connection: Connection) async throws -> StoredInstaller {
-        let all = try await connection.registry.installers(of: connection.namespace)
+    func chosen(at connection: Connection, _ context: CommandContext) async throws -> StoredInstaller {
+        let all = try await connection.trustedInstallers(context)
         if let found = all.first(where: { installer == nil || $0.name == installer }) { return found }
         throw UserFacingError(
             "the project \(connection.namespace) has no installer" + (installer.map { " \($0)" } ?? ""),
@@ -67,5 +68,30 @@ struct InstallerOptions: ParsableArguments, Sendable {
                     + (others.isEmpty ? "" : ", or use \(others) in --hub-url"))
         }
         return url
+    }
+}
+
+extension Connection {
+    /// Returns the project's image keys.
+    ///
+    /// - Throws: `UserFacingError` if the project would ignore an installer of this signer.
+    func imageKeys(including signer: Signer?) async throws -> [String] {
+        let keys = try await client.imageKeys(of: namespace)
+        if try keys.isEmpty || keys.contains(signer?.verifier.pem.text ?? "") { return keys }
+        throw UserFacingError(
+            "the project \(namespace) uses only installers that one of its image keys has signed",
+            hint: "pass such a key with --key")
+    }
+
+    /// Returns the installers that the project may use, the highest version first, and warns about the others.
+    func trustedInstallers(_ context: CommandContext) async throws -> [StoredInstaller] {
+        let keys = try await client.imageKeys(of: namespace)
+        let all = try await registry.installers(of: namespace)
+        for installer in all where !installer.isTrusted(by: keys) {
+            context.progress.event(
+                "warning: ignoring \(installer.name), which no image key of \(namespace) has signed; "
+                    + "see `corbel installer sign --help`")
+        }
+        return all.filter { $0.isTrusted(by: keys) }
     }
 }

@@ -1,11 +1,15 @@
 import ArgumentParser
 import Bundles
+import ContentStore
 import CorbelAPI
 import Effects
 import EffectsLinux
 import HostDisk
 import KubeClient
+import OCI
+import Operations
 import PKI
+import RegistryClient
 import ResourceClient
 import Testing
 
@@ -24,14 +28,17 @@ struct InstallerCommandTests {
     }
 
     /// Stores an ISO that has the files of an installer, apart from its system.
-    private static func storeInstaller(at hub: TestHub, hasRoom: Bool = true) async throws {
+    private static func storeInstaller(
+        at hub: TestHub, hasRoom: Bool = true, version: String = "1.0.0", signer: Signer? = nil
+    ) async throws {
         let room = hasRoom ? "printf '{}%65534s' '' > iso/corbel/\(DiskContent.siteFile); " : ""
         let script = "mkdir -p iso/corbel; seq 300000 > iso/corbel/system.img; " + room
         _ = try await shell(script + "xorriso -as mkisofs -iso-level 3 -R -o plain.iso iso", in: hub.directory)
         let options = try GlobalOptions.parse(["--kubeconfig", "\(hub.directory)/admin.kubeconfig"])
         try await CommandContext.process.connected(options) { connection in
             _ = try await ImageMirror(store: connection.registry, project: "default")
-                .pushInstaller("\(hub.directory)/plain.iso", files: LinuxFiles(), as: "installer-1.0.0")
+                .pushInstaller(
+                    "\(hub.directory)/plain.iso", files: LinuxFiles(), as: "installer-\(version)", signedBy: signer)
         }
     }
 
@@ -61,6 +68,34 @@ struct InstallerCommandTests {
             let tokens = try await hub.client.list(RegistrationToken.self, namespace: "default")
             #expect(tokens.map(\.secretDigest) == [secret.secretDigest])
             #expect(try await Self.shell("stat -c %a site.iso", in: hub.directory) == Array("600\n".utf8))
+        }
+    }
+
+    @Test("A project with image keys uses only the installers that they have signed, under their own names")
+    func ignoresUnsignedInstallers() async throws {
+        try await TestHub.run(names: ["hub.example.com"]) { hub in
+            let signer = Signer()
+            try await hub.client.addImageKey(try signer.verifier.pem.text, to: "default")
+            try await Self.storeInstaller(at: hub, signer: signer)
+            try await Self.storeInstaller(at: hub, version: "2.0.0")
+            try await Self.storeInstaller(at: hub, version: "3.0.0", signer: Signer())
+            let options = try GlobalOptions.parse(["--kubeconfig", "\(hub.directory)/admin.kubeconfig"])
+            try await CommandContext.process.connected(options) { connection in
+                let repository = Repository.installers(of: "default")
+                let signed = try #require(
+                    try await connection.registry.manifest(.tag("installer-1.0.0"), in: repository))
+                try await connection.registry.writeManifest(signed, tag: "installer-4.0.0", in: repository)
+            }
+            let listed = try await hub.run("installer list -o json").json["installers"]?.arrayValue
+            #expect(listed?.map { $0["name"] } == ["installer-1.0.0"])
+            let run = try await hub.run("installer download --out a --installer installer-2.0.0 --hub-url \(Self.url)")
+            #expect(run.code == 1 && run.progress.contains("ignoring installer-2.0.0"), "\(run)")
+
+            try await hub.write("key", try signer.pem.text)
+            let sign = "installer sign installer-2.0.0 --key key --digest "
+            let digest = try #require(try await hub.run(sign + "0").progress.firstMatch(of: /sha256:\w+/)?.output)
+            #expect(try await hub.run(sign + digest).code == 0)
+            #expect(try await hub.run("installer list").results.contains("installer-2.0.0"))
         }
     }
 

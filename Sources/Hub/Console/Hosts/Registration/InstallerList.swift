@@ -1,7 +1,10 @@
+import Bundles
 import ContentStore
 import CorbelAPI
 import HTML
+import KubeClient
 import OCI
+import Operations
 import RegistryClient
 import Revisions
 import WebUI
@@ -18,13 +21,17 @@ struct InstallerList: Sendable {
         self.project = project
         let registry = context.registry
         installers = try await context.unlessForbidden(else: []) {
-            try await registry.installers(of: project, limit: Self.limit)
+            let keys = try await context.client.imageKeys(of: project)
+            return Array(
+                try await registry.installers(of: project).filter { $0.isTrusted(by: keys) }.prefix(Self.limit))
         }
     }
 
     static func download(_ context: PageContext) async throws -> Outcome {
         let (project, registry) = (try context.registrationProject(), context.registry)
-        guard let installer = try await registry.installer(context.parameter("name"), of: project) else {
+        guard let installer = try await registry.installer(context.parameter("name"), of: project),
+            installer.isTrusted(by: try await context.client.imageKeys(of: project))
+        else {
             throw StatusError(.notFound, "the project has no such installer")
         }
         let stream = try await registry.readBlob(installer.file.digest, in: .installers(of: project), from: 0)
@@ -41,7 +48,7 @@ struct InstallerList: Sendable {
             return HTML([.paragraph(text)] + installers.map(row))
         }
         let text =
-            "This project has no installer yet. On the hub's machine, this command adds one, with an OS image, "
+            "This project has no signed installer yet. On the hub's machine, this command adds one, with an OS image, "
             + "Kubernetes and a profile. Without internet access, add `--from` and the release's starter bundle."
         let commands = "corbel init -n \(project)"
         return HTML([.paragraph(text), .codeBlock(commands)])

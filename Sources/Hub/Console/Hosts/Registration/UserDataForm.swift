@@ -1,4 +1,5 @@
 import Accounts
+import Bundles
 import CloudConfig
 import ContentStore
 import CorbelAPI
@@ -85,12 +86,14 @@ struct UserDataForm {
     private static func installer(
         with document: JSONValue, in project: String, _ context: PageContext
     ) async throws -> Outcome {
-        guard let installer = try await context.registry.installer(context.form["installer"], of: project) else {
+        let keys = try await context.client.imageKeys(of: project)
+        guard let installer = try await context.registry.installer(context.form["installer"], of: project),
+            installer.isTrusted(by: keys)
+        else {
             throw FormError("The project no longer has this installer.", field: "installer")
         }
         let stream = try await installer.stream(
-            userData: document, trustedKeys: try await context.client.imageKeys(of: project), from: context.registry,
-            project: project)
+            userData: document, trustedKeys: keys, from: context.registry, project: project)
         let name = "\(installer.name)-\(TenantName.shortName(project)).iso"
         return .download(name: name, length: installer.file.size) { _ in try await stream.nextChunk() ?? [] }
     }
