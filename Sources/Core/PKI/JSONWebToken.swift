@@ -35,6 +35,9 @@ public struct JSONWebToken: Sendable {
     /// The issuer according to the token itself, by which its verifier is chosen.
     public var claimedIssuer: String? { payload["iss"]?.stringValue }
 
+    /// The client that has requested the token (`azp`), according to the token itself.
+    public var claimedParty: String? { payload["azp"]?.stringValue }
+
     /// The clients that the token is for, according to the token itself.
     public var claimedAudiences: [String] {
         (payload["aud"]?.arrayValue ?? [payload["aud"] ?? .null]).compactMap(\.stringValue)

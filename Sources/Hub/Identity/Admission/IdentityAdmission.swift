@@ -23,30 +23,24 @@ struct IdentityAdmission: AdmissionPlugin {
         // For metadata too: the garbage collector deletes an object that is given a missing owner.
         try await escalation.require(request.user, controls: object)
         if let old = request.old, old.spec == object.spec, old.status == object.status {
-            return completed(request)
+            return object
         }
         switch object.groupKind {
         case User.groupKind: try await endSessions(of: User(object), request)
         case Team.groupKind: break
-        case IdentityProvider.groupKind: try validate(IdentityProvider(object))
+        case IdentityProvider.groupKind:
+            try await validate(IdentityProvider(object), replacing: request.old.map { IdentityProvider($0) })
         default:
             throw StatusError.forbidden(
                 request.definition.groupResource, object.name,
                 "only the hub writes these objects; use `corbel api-key create` or `corbel login`")
         }
-        return completed(request)
+        return object
     }
 
     /// Without this check, an administrator could delete a team, and then take over its unprotected members.
     func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         try await escalation.require(user, controls: object)
-    }
-
-    private func completed(_ request: AdmissionRequest) -> Unstructured {
-        guard request.object.hasKind(IdentityProvider.groupKind) else { return request.object }
-        var provider = IdentityProvider(request.object)
-        provider.recordClient(replacing: request.old.map { IdentityProvider($0) }, at: request.now)
-        return Unstructured(provider)
     }
 
     /// Ends the sessions of a user who is disabled or enabled.
@@ -58,7 +52,7 @@ struct IdentityAdmission: AdmissionPlugin {
         try await credentials.delete(Session.self, of: old)
     }
 
-    private func validate(_ provider: IdentityProvider) throws {
+    private func validate(_ provider: IdentityProvider, replacing old: IdentityProvider?) async throws {
         guard provider.name == IdentityProvider.objectName else {
             throw invalid(
                 provider, "metadata.name", provider.name,
@@ -71,6 +65,12 @@ struct IdentityAdmission: AdmissionPlugin {
         {
             let detail = "must be a public address, or in a network of `corbel serve --allow-network`"
             throw invalid(provider, "spec.issuerURL", issuer, detail)
+        }
+        if old?.issuerURL != issuer || old?.clientID != provider.clientID,
+            try await credentials.providers.isTaken(clientOf: provider)
+        {
+            let detail = "is in use on this hub; create a client for this tenant alone at the identity provider"
+            throw invalid(provider, "spec.clientID", provider.clientID, detail)
         }
         let callback = IdentityProvider.callbackPath(of: provider.tenant)
         guard ServerURL(provider.redirectURL)?.target == callback else {

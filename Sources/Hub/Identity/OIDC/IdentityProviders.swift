@@ -51,7 +51,7 @@ final class IdentityProviders: Sendable {
 
     /// Returns the user of an ID token; `nil` if no provider has its issuer.
     ///
-    /// The token's audience selects the tenant. Of several with the same client, it is the first that has used it.
+    /// The token's audience selects the tenant. A token that fits several tenants is refused.
     func user(of token: JSONWebToken) async throws -> UserInfo? {
         guard let source = try await source(of: token) else { return nil }
         let claimed = try await source.provider.user(of: token)
@@ -142,16 +142,32 @@ final class IdentityProviders: Sendable {
         guard let issuer = token.claimedIssuer, issuer.hasPrefix("https://") else { return nil }
         let own = configured.flatMap { $0.isIssuer(of: token) ? Source(provider: $0) : nil }
         if let own, token.claimedAudiences.contains(own.provider.configuration.clientID) { return own }
-        let objects = try await store.client.list(IdentityProvider.self).filter {
+        var objects = try await store.client.list(IdentityProvider.self).filter {
             !$0.isDeleting && $0.issuerURL == issuer && token.claimedAudiences.contains($0.clientID)
         }
-        guard let object = objects.min(by: { $0.clientSince < $1.clientSince }) else { return own }
+        // Otherwise a tenant could block another one by naming a further audience of its tokens.
+        let requesting = objects.filter { $0.clientID == token.claimedParty }
+        if !requesting.isEmpty { objects = requesting }
+        guard objects.count <= 1 else {
+            throw StatusError(.unauthorized, "several tenants use the ID token's client; each needs its own")
+        }
+        guard let object = objects.first else { return own }
         do {
             // A forged token is refused as if no tenant had its client.
             let source = try await self.source(of: object)
             return await source.provider.hasSigned(token) ? source : own
         } catch let error as StatusError where error.reason == .unauthorized {
             return own
+        }
+    }
+
+    /// Whether another tenant has the issuer and the client of an IdentityProvider.
+    func isTaken(clientOf object: IdentityProvider) async throws -> Bool {
+        if isConfigured(issuer: object.issuerURL), configured?.configuration.clientID == object.clientID {
+            return object.tenant != .default
+        }
+        return try await store.client.list(IdentityProvider.self).contains {
+            $0.tenant != object.tenant && $0.issuerURL == object.issuerURL && $0.clientID == object.clientID
         }
     }
 

@@ -129,12 +129,14 @@ struct IdentityProviderTests {
                         #expect(user?["username"]?.stringValue == "corbel:tenant:\(name):oidc:ada")
                         #expect(user?["groups"]?.stringList == groups + ["system:authenticated"])
                     }
-                    // The older tenant may name the other's client, but cannot backdate that to get its users.
+                    // No tenant gets the users of another one, by naming its client or through a second audience.
                     var first = try #require(try await admin.list(CorbelAPI.IdentityProvider.self).first)
                     first.clientID = "globex"
-                    first.annotations = ["corbel.dev/client-since": "0"]
-                    #expect(try await admin.update(first, by: "test").namespace == "acme--system")
-                    let token = try provider.token(["sub": "ada", "aud": "globex"])
+                    let taken = await #expect(throws: StatusError.self) { try await admin.update(first, by: "test") }
+                    #expect(taken?.message.contains("spec.clientID") == true)
+                    let ambiguous = try provider.token(["sub": "ada", "aud": ["acme", "globex"]])
+                    #expect(try await client.send("GET", "/api/v1/secrets", token: ambiguous).status == 401)
+                    let token = try provider.token(["sub": "ada", "aud": ["acme", "globex"], "azp": "globex"])
                     let refusal = try await client.send("GET", "/api/v1/secrets", token: token)
                     #expect(String(decoding: refusal.body, as: UTF8.self).contains("corbel:tenant:globex:oidc:ada"))
                     server.send(SIGTERM)
