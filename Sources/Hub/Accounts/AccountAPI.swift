@@ -37,4 +37,16 @@ public enum AccountAPI {
 extension StatusError {
     /// Whether a sign-in has failed only for the code of the user's second factor.
     public var needsOneTimeCode: Bool { reason == .invalid && causes.contains { $0.field == "code" } }
+
+    /// The key for the user's authenticator app, if a sign-in has failed because the user has to add a second factor.
+    public var proposedSecondFactor: String? { causes.first { $0.reason == Self.enrollmentReason }?.message }
+
+    private static let enrollmentReason = "SecondFactorRequired"
+
+    /// Creates the error that has a ``proposedSecondFactor``. The key is not in the message, which may be logged.
+    public init(proposingSecondFactor key: String) {
+        self.init(
+            .forbidden, "your tenant requires a second factor; add one by signing in at the console or in a terminal",
+            causes: [Cause(reason: Self.enrollmentReason, message: key, field: "key")])
+    }
 }

@@ -95,9 +95,12 @@ public struct AccountClient: Sendable {
     /// Starts a session.
     ///
     /// - Throws: `unauthorized`, with the same message whatever was wrong, `tooManyRequests`, or an error that
-    ///   `needsOneTimeCode`.
-    public func signIn(_ user: String, password: String, code: String = "") async throws -> IssuedToken {
-        try IssuedToken(json: try await send("POST", "signins", user, JSONValue(["password": password, "code": code])))
+    ///   `needsOneTimeCode` or has a `proposedSecondFactor`, which the next attempt passes as `newKey`.
+    public func signIn(
+        _ user: String, password: String, code: String = "", newKey: String = ""
+    ) async throws -> IssuedToken {
+        let body = JSONValue(["password": password, "code": code, "key": newKey])
+        return try IssuedToken(json: try await send("POST", "signins", user, body))
     }
 
     /// Checks a bearer token of any tenant, and records a sign-in with it in the audit log.

@@ -18,6 +18,8 @@ struct SignInPage: Page {
     let provider: String?
     /// Why the last attempt failed.
     let error: String?
+    /// The key of the second factor that the user has to add; empty if there is none to add.
+    let newKey: String
 
     let section: Section? = nil
     let isStandalone = true
@@ -51,9 +53,18 @@ struct SignInPage: Page {
         ) {
             HTML.hidden("to", destination)
             HTML.hidden("tenant", tenant.rawValue)
+            if !newKey.isEmpty {
+                HTML.hidden("key", newKey)
+                HTML.paragraph(
+                    "You need a second factor. Enter this key in an authenticator app, as a time-based key (TOTP). "
+                        + "Then sign in again with the code that the app shows.")
+                HTML.codeBlock(newKey)
+            }
             form.text("user", "User", isRequired: true, autocomplete: "username")
             form.text("password", "Password", kind: .password, isRequired: true, autocomplete: "current-password")
-            form.text("code", "One-time code", hint: "Only if you have a second factor.", autocomplete: "one-time-code")
+            form.text(
+                "code", "One-time code", hint: newKey.isEmpty ? "Only if you have a second factor." : "From the app.",
+                autocomplete: "one-time-code")
         }
     }
 

@@ -33,12 +33,13 @@ enum SignInRoutes {
 
         var accounts: AccountClient { context.accounts(of: tenant) }
 
-        func page(error: String? = nil, status: Int = 200) async throws -> Outcome {
+        func page(error: String? = nil, newKey: String? = nil, status: Int = 200) async throws -> Outcome {
             let options = try await context.accounts(of: .default).signInOptions()
             let user = context.user.isAnonymous ? nil : context.ownName
             let page = SignInPage(
                 form: context.form, tenant: tenant, destination: destination, user: user,
-                needsSetup: options.needsSetup && tenant == .default, provider: options.provider, error: error)
+                needsSetup: options.needsSetup && tenant == .default, provider: options.provider, error: error,
+                newKey: newKey ?? context.form["key"])
             return .page(page, status: status)
         }
 
@@ -47,6 +48,7 @@ enum SignInRoutes {
             do {
                 return try await step()
             } catch let error as StatusError {
+                if let key = error.proposedSecondFactor { return try await page(newKey: key, status: 403) }
                 // Browsers expect a challenge with 401.
                 let status = error.reason == .unauthorized || error.needsOneTimeCode ? 403 : error.code
                 return try await page(error: "Signing in failed: \(error.message).", status: status)
@@ -64,7 +66,7 @@ enum SignInRoutes {
         return try await attempt.perform {
             guard form["token"].isEmpty else { return try await signIn(with: form["token"], attempt) }
             let session = try await attempt.accounts.signIn(
-                form["user"].lowercased(), password: form.verbatim("password"), code: form["code"])
+                form["user"].lowercased(), password: form.verbatim("password"), code: form["code"], newKey: form["key"])
             return attempt.success(session.token)
         }
     }

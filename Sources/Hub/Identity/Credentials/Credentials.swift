@@ -108,6 +108,7 @@ struct Credentials: Sendable {
         } else if let user = try await store.find(User.self, object.holder.name, of: object.tenant),
             user.uid == object.holder.uid, !user.isDisabled
         {
+            if object is Session, try await SecondFactors(store: store).isMissing(for: user) { return nil }
             identity = try await store.identity(of: user)
         }
         identity?.extra = [CredentialID.extraKey: [CredentialID(Kind.credentialKind, name: object.name).description]]

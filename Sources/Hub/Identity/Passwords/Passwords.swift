@@ -20,15 +20,24 @@ struct Passwords: Sendable {
 
     /// Starts a session.
     ///
+    /// - Parameter newKey: The key of the second factor, for a user who needs one and has none yet.
     /// - Throws: ``refusal``, after the same time whatever was wrong. After the right password, `invalid` for the field
     ///   `code` if that is missing or wrong, which counts toward a lockout too.
     func signIn(
-        _ name: String, of tenant: TenantName, password: String, code: String, from origin: Credentials.Origin
+        _ name: String, of tenant: TenantName, password: String, code: String, newKey: String,
+        from origin: Credentials.Origin
     ) async throws -> IssuedToken {
         let user = try await store.find(User.self, name, of: tenant)
         let hash = try await storedHash(of: user)
         guard try await check(password, hash, of: user), let user else { throw Self.refusal }
-        try await secondFactors.require(code, of: user)
+        if try await secondFactors.isMissing(for: user) {
+            guard !newKey.isEmpty else { throw StatusError(proposingSecondFactor: secondFactors.proposeKey()) }
+            // They began without a code, and would otherwise be valid again.
+            try await credentials.delete(Session.self, of: user)
+            try await secondFactors.enable(key: newKey, code: code, for: user)
+        } else {
+            try await secondFactors.require(code, of: user)
+        }
         let session = try await credentials.startSession(of: user, from: origin)
         // A concurrent change of the password may have ended the user's sessions before this one existed.
         guard try await storedHash(of: user) == hash else {

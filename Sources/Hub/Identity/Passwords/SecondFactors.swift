@@ -11,6 +11,15 @@ struct SecondFactors: Sendable {
     /// Reads the record, and not the User's status, which the API can write.
     func isEnabled(for user: User) async throws -> Bool { try await store.secondFactors.find(user.uid) != nil }
 
+    /// Whether the user's tenant requires a second factor, and the user has none.
+    func isMissing(for user: User) async throws -> Bool {
+        let tenant = try await store.client.find(Tenant.self, name: user.tenant.rawValue)
+        return tenant?.requiresSecondFactor == true ? try await !isEnabled(for: user) : false
+    }
+
+    /// Returns a new key. The hub stores it only when it comes back with a code.
+    func proposeKey() -> String { OneTimePassword.key(from: store.random.bytes(OneTimePassword.keyLength)) }
+
     /// - Throws: `invalid` if the user has a second factor, and this is not its code.
     func require(_ code: String, of user: User) async throws {
         if try await redeem(code, of: user) { return }

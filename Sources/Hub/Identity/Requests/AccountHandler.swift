@@ -85,10 +85,9 @@ struct AccountHandler: RequestHandler {
 
     // MARK: Second factors
 
-    /// The hub stores the proposed key only when it comes back with a code.
     private func secondFactor(_ request: AccountRequest) async throws -> JSONValue {
         if try await passwords.secondFactors.isEnabled(for: try await namedCaller(request)) { return [:] }
-        return ["key": .string(OneTimePassword.key(from: store.random.bytes(OneTimePassword.keyLength)))]
+        return ["key": .string(passwords.secondFactors.proposeKey())]
     }
 
     private func enableSecondFactor(_ request: AccountRequest) async throws {

@@ -40,13 +40,16 @@ struct SignIns: Sendable {
         case "signins":
             return try await passwords.signIn(
                 request.name, of: request.tenant, password: request["password"], code: request["code"],
-                from: request.origin)
+                newKey: request["key"], from: request.origin)
         case "providersignins":
             let session = try await providers.completeSignIn(
                 to: request.tenant, try FormEncoding.decode(request["query"]), secret: request["secret"])
             return try await credentials.start(session, from: request.origin)
         default:
             let user = try await administrator.setUp(code: request["code"], password: request["password"])
+            if try await passwords.secondFactors.isMissing(for: user) {
+                throw StatusError(.forbidden, "the password is set; now sign in as \(user.name) to add a second factor")
+            }
             return try await credentials.startSession(of: user, from: request.origin)
         }
     }

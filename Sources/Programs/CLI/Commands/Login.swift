@@ -92,6 +92,11 @@ struct Login: TerminalCommand {
                 } catch let error as StatusError where error.needsOneTimeCode && context.terminal.isInteractive {
                     let code = try await context.readPasswords(["One-time code"])[0]
                     return try await accounts.signIn(user, password: lines[0], code: code)
+                } catch let error as StatusError where context.terminal.isInteractive {
+                    guard let key = error.proposedSecondFactor else { throw error }
+                    context.progress.event("you need a second factor; enter this key in an authenticator app: \(key)")
+                    let code = try await context.readPasswords(["One-time code"])[0]
+                    return try await accounts.signIn(user, password: lines[0], code: code, newKey: key)
                 }
             }
         } catch let error as StatusError {

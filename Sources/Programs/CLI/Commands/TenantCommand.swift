@@ -18,7 +18,7 @@ struct TenantCommand: ParsableCommand {
 
               corbel tenant create acme --display-name Acme --hosts 100
               corbel tenant list
-            """, subcommands: [Create.self, List.self, SetLimits.self, Remove.self])
+            """, subcommands: [Create.self, List.self, SetLimits.self, RequireSecondFactor.self, Remove.self])
 
     struct Create: TerminalCommand {
         static let configuration = CommandConfiguration(
@@ -122,6 +122,37 @@ struct TenantCommand: ParsableCommand {
             }
             context.report("configured", tenant, options.output)
             return 0
+        }
+    }
+
+    struct RequireSecondFactor: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Require a second factor of a tenant's local users.",
+            discussion: """
+                Users without one are signed out, and add one at their next sign-in. API keys, client certificates \
+                and single sign-on are not affected.
+
+                  corbel tenant require-second-factor default
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Argument(help: ArgumentHelp("The tenant.", valueName: "tenant"))
+        var name: String
+
+        @Flag(help: "Make the second factor optional again.")
+        var off = false
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            try await context.connected(options) { connection in
+                let tenant = try await connection.client.amend(Tenant.key(name: name)) { _ in
+                    var patch: JSONValue = [:]
+                    patch[path: Tenant.fields.requiresSecondFactor.path] = .bool(!off)
+                    return patch
+                }
+                context.report("configured", Tenant(tenant), options.output)
+                return 0
+            }
         }
     }
 

@@ -2,6 +2,7 @@ import APIServer
 import Accounts
 import CorbelAPI
 import PKI
+import ResourceClient
 import TestSupport
 import Testing
 
@@ -31,6 +32,27 @@ struct SecondFactorTests {
 
     private func signIn(_ code: String) async -> StatusError? {
         await failure { try await hub.accounts().signIn("ada", password: password, code: code) }
+    }
+
+    @Test("If the tenant requires one, a user without one is signed out, and adds it at the next sign-in")
+    func enrollsWhenRequired() async throws {
+        try await own.removeSecondFactor(of: "ada", code: code(), current: password)
+        let earlier = try await hub.signIn()
+        var tenant = Tenant(name: "acme")
+        tenant.requiresSecondFactor = true
+        _ = try await hub.client.create(tenant, by: "test")
+        #expect(await hub.user(of: earlier) == nil)
+
+        let accounts = hub.accounts()
+        #expect(await failure { try await accounts.signIn("ada", password: "wrong") }?.proposedSecondFactor == nil)
+        let key = try #require(await signIn("")?.proposedSecondFactor)
+        #expect(await failure { try await accounts.signIn("ada", password: password, newKey: key) } != nil)
+        let first = try #require(OneTimePassword(key: key)).code(at: hub.time.now)
+        let session = try await accounts.signIn("ada", password: password, code: first, newKey: key)
+        #expect(await hub.user(of: session) != nil)
+        #expect(await hub.user(of: earlier) == nil)
+        let again = await failure { try await accounts.signIn("ada", password: password, code: first, newKey: key) }
+        #expect(again?.needsOneTimeCode == true, "a password alone must not replace the key")
     }
 
     @Test("Codes are those of RFC 6238, appendix B")

@@ -4,6 +4,10 @@ public struct Tenant: TypedResource, JSONView {
         private let spec = FieldSchema("spec", "The name and the limits of the tenant.")
         public let displayName = Field<String?>(
             "spec.displayName", "The name that the console shows. If unset, the name of the object.", .length(1...100))
+        public let requiresSecondFactor = Field<Bool>(
+            "spec.requireSecondFactor",
+            "Whether local users need a second factor to sign in. Those without one add it at their next sign-in.",
+            .omitEmpty)
         private let limits = FieldSchema(
             "spec.limits", "How much the tenant may have. Lowering a limit deletes nothing. An unset one is unlimited.")
         public let projectLimit = Field<Int?>("spec.limits.projects", "The maximum number of projects.", .counter)
