@@ -9,7 +9,7 @@ public struct HubKeys: Sendable, Hashable, CustomStringConvertible {
     static let names = ["ca", "hosts", "revisions", "tokens"].flatMap { ["\($0).key", "\($0).pem"] }
 
     /// Those that a ``KeyRotationRecord`` replaces.
-    static let rotated = ["ca.key", "ca.pem", "revisions.key", "revisions.pem"]
+    static let rotated = names.filter { !$0.hasPrefix("hosts.") }
 
     /// The content of the files, by name.
     private(set) var files: [String: [UInt8]]

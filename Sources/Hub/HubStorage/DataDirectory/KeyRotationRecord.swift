@@ -3,7 +3,7 @@ public import Effects
 public import PKI
 public import ResourceStore
 
-/// The replacements of a hub's CA and revision key. The store has the record, encrypted, so that every hub of the store
+/// The replacements of a hub's CA and signing keys. The store has the record, encrypted, so that every hub of the store
 /// and every backup has it too. A hub copies the current keys to its data directory when it starts.
 public struct KeyRotationRecord: Sendable, Hashable {
     static let key: StoreKey = "/.key-rotation"
@@ -32,9 +32,9 @@ public struct KeyRotationRecord: Sendable, Hashable {
     public mutating func start(after keys: ServingKeys, now: Timestamp, random: some RandomSource) throws {
         // Some clients find an issuer only by its name.
         let name = "\(DataDirectory.caName) \(announcements.count / 2 + 2)"
-        let (ca, signer) = (try CertificateAuthority.selfSigned(commonName: name, now: now, random: random), Signer())
-        let files = ["revisions.key": try signer.pem.bytes, "revisions.pem": try signer.verifier.pem.bytes]
-        next = try HubKeys(files: files).with(ca, as: "ca")
+        let ca = try CertificateAuthority.selfSigned(commonName: name, now: now, random: random)
+        next = try HubKeys(files: [:]).with(ca, as: "ca")
+        try next.complete()
         startTime = now
         announcements.append(
             try KeyAnnouncement(
@@ -49,6 +49,8 @@ public struct KeyRotationRecord: Sendable, Hashable {
             try KeyAnnouncement(
                 cas: [ca], retired: [keys.ca.certificate], revisionKey: SignatureVerifier(pem: PEM(bytes: key)),
                 signedBy: keys.revisionSigner))
+        // A rotation that 0.1.0 has started lacks the key for tokens.
+        try next.complete()
         (current, next, startTime) = (next, HubKeys(files: [:]), nil)
     }
 

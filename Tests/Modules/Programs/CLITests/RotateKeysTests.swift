@@ -24,7 +24,7 @@ struct RotateKeysTests {
                 }
                 return try await read("admin.kubeconfig")
             }
-            let names = ["pki/ca.pem", "pki/revisions.pem", "pki/hosts.pem"]
+            let names = ["pki/ca.pem", "pki/revisions.pem", "pki/tokens.key", "pki/hosts.pem"]
             var before: [String] = []
             for name in names { before.append(try await read(name)) }
             let first = try await read("admin.kubeconfig")
