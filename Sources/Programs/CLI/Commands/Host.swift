@@ -107,7 +107,8 @@ struct Host: ParsableCommand {
                 deletes its Node and its pods without a drain. If a provider has created the machine, the provider \
                 deletes it and creates another. A cluster that is waiting for the host to be reset continues without \
                 it. The command warns if the host's registration token is still valid, because it may have been \
-                stolen too. It does not revoke the token, which other machines may still need.
+                stolen too. It does not revoke the token, which other machines may still need. It also names the \
+                Secrets that the host has had, and the other clusters that use them.
 
                   corbel host revoke host-1 host-2
                 """)
@@ -129,7 +130,21 @@ struct Host: ParsableCommand {
                         try await warn(aboutToken: token, of: host.name, connection, context)
                     }
                 }
+                try await warn(aboutSecretsOf: revoked.hosts, connection, context)
                 return revoked.finish(context.terminal)
+            }
+        }
+
+        private func warn(
+            aboutSecretsOf hosts: [EdgeHost], _ connection: Connection, _ context: CommandContext
+        ) async throws {
+            do {
+                let clusters = try await connection.client.list(EdgeCluster.self, namespace: connection.namespace)
+                for host in hosts {
+                    for line in HostExposure(of: host, among: clusters).advice { context.progress.event(line) }
+                }
+            } catch let error as StatusError where error.reason == .forbidden {
+                context.progress.event("to learn which Secrets to change, ask an administrator to repeat this command")
             }
         }
 
