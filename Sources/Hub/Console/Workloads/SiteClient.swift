@@ -14,6 +14,10 @@ final class SiteClient: Sendable {
 
     /// The most bytes that a page reads. Parsed, they take up several times as much.
     private static let pageLimit = 32 << 20
+    /// The most JSON values of one response: a thousand for each object. Each takes up to a hundred bytes.
+    private static let valueLimit = 1000 * listLimit
+    /// The most bytes of a text within an object. Escaped for HTML, it can be six times as long.
+    private static let textLimit = 16 << 10
 
     private struct Reading {
         /// The age in seconds of the oldest response that the hub has served in place of the site.
@@ -39,7 +43,7 @@ final class SiteClient: Sendable {
                 "The site does not respond. This is what you saw \(HumanDuration.text(.seconds(age))) ago.", .warning)
         }
         if reading.isTruncated {
-            HTML.notice("Only the first \(Self.listLimit) objects of each kind are shown.", .warning)
+            HTML.notice("Only the first \(Self.listLimit) entries of each list are shown.", .warning)
         }
     }
 
@@ -48,17 +52,33 @@ final class SiteClient: Sendable {
         _ kind: WorkloadKind, in namespace: String = "", _ query: [(name: String, value: String)] = []
     ) async throws -> [Unstructured] {
         let body = try await read(kind.path(in: namespace), query + [("limit", "\(Self.listLimit)")])
-        guard
-            let list = try? JSONValue(parsing: body, limits: JSONLimits(bytes: 16 << 20, values: 1000 + body.count / 8))
-        else {
-            throw StatusError(.internalError, "the site's list of \(kind.plural) is not valid JSON")
+        let limits = JSONLimits(depth: 64, bytes: 16 << 20, values: min(Self.valueLimit, 1000 + body.count / 8))
+        guard let list = (try? JSONValue(parsing: body, limits: limits)).map(shortened) else {
+            throw StatusError(.internalError, "the site's list of \(kind.plural) is too large, or is not valid JSON")
         }
         if list["metadata", "continue"]?.stringValue?.isEmpty == false { reading.withLock { $0.isTruncated = true } }
-        return (list["items"]?.arrayValue ?? []).prefix(Self.listLimit).map { item in
+        return (list["items"]?.arrayValue ?? []).map { item in
             var item = item.objectValue == nil ? [:] : item
             (item["apiVersion"], item["kind"]) = (.string(kind.apiVersion), .string(kind.groupKind.kind))
             return Unstructured(json: item)
         }
+    }
+
+    /// Cuts all lists, maps and texts of a response, so that no page has to bound what it renders of them.
+    private func shortened(_ value: JSONValue) -> JSONValue {
+        if let text = value.stringValue, text.utf8.count > Self.textLimit {
+            return .string(String(repairing: text.utf8.prefix(Self.textLimit)) + "…")
+        }
+        if value.arrayValue?.count ?? value.objectValue?.count ?? 0 > Self.listLimit {
+            reading.withLock { $0.isTruncated = true }
+        }
+        if let elements = value.arrayValue { return .array(elements.prefix(Self.listLimit).map(shortened)) }
+        guard let fields = value.objectValue else { return value }
+        var object: JSONValue = [:]
+        for (name, field) in fields.prefix(Self.listLimit) where name.utf8.count <= Self.textLimit {
+            object[name] = shortened(field)
+        }
+        return object
     }
 
     /// Reads the workloads and the events of a namespace, all at once, since a round trip to a site is slow.
@@ -97,7 +117,7 @@ final class SiteClient: Sendable {
         let response = try await http.send(request, limit: 16 << 20)
         guard response.status >= 300 else { return response }
         // Nothing else of a site's error is believed: it could ask the user to sign in again, for example.
-        let message = (try? JSONValue(parsing: response.body))?["message"]?.stringValue?.prefix(1000)
+        let message = (try? JSONValue(parsing: response.body.prefix(64 << 10)))?["message"]?.stringValue?.prefix(1000)
         let reasons: [Int: StatusError.Reason] = [
             400: .badRequest, 403: .forbidden, 404: .notFound, 409: .conflict, 422: .invalid,
         ]
