@@ -51,6 +51,12 @@ struct CommandContext: Sendable {
         return ["y", "yes"].contains(reply.filter { !$0.isWhitespace }.lowercased())
     }
 
+    /// Gives up root's privileges before a command uses the data directory of a hub that has its own account.
+    func becomeOwner(of dataDirectory: String) throws {
+        guard let user = try FileOwnership.becomeOwner(of: absolute(dataDirectory)) else { return }
+        progress.event("continuing as the user \(user), who owns \(dataDirectory) and needs access to all named files")
+    }
+
     /// Runs a command until it ends or Ctrl-C is pressed, reports any failure, and returns the exit code.
     func exitCode(of command: any TerminalCommand) async -> Int32 {
         do {

@@ -72,7 +72,7 @@ public struct KubeconfigLoader: Sendable {
         to context: KubeconfigFile.Context, warn: @escaping @Sendable (String) -> Void,
         _ body: (Login) async throws -> Value
     ) async throws -> Value {
-        try Self.requireHarmless(context)
+        try requireHarmless(context)
         let credentials = try await credentials(of: context)
         let anonymous = ClientIdentity(
             caBundle: try await bytes(context.caBundle, relativeTo: context.clusterFile), proxy: context.proxy,
@@ -146,20 +146,17 @@ public struct KubeconfigLoader: Sendable {
         return credentials
     }
 
-    /// The hub's account can write its kubeconfig, which root reads by default. So that file may neither run a program
-    /// nor have another file sent to a server.
-    static func requireHarmless(_ context: KubeconfigFile.Context) throws {
-        // The path may be relative, or lead through a link.
-        let service = KubeconfigLocation.ofService.split(separator: "/").suffix(2)
-        let names = [context.userFile, context.clusterFile].map { $0.split(separator: "/").filter { $0 != "." } }
-        guard names.contains(where: { $0.suffix(2) == service }) else { return }
-        let namesFile = [context.caBundle, context.certificate, context.privateKey].contains {
-            if case .file = $0 { true } else { false }
+    /// A kubeconfig that another account can write, such as the hub's, may neither run a program nor have a file sent
+    /// to a server.
+    private func requireHarmless(_ context: KubeconfigFile.Context) throws {
+        guard !context.isSelfContained else { return }
+        for file in [context.userFile, context.clusterFile] {
+            guard let foreign = FileOwnership.foreignPart(of: file, environment: environment) else { continue }
+            throw UserFacingError(
+                "\(file) names a program or a file, and another user can change \(foreign)",
+                hint: "read the kubeconfig, and copy it to your home directory if you trust it. The hub writes no such "
+                    + "entry: if this is its file, the hub may have been broken into")
         }
-        guard namesFile || context.plugin != nil || context.tokenFile != nil else { return }
-        throw UserFacingError(
-            "\(KubeconfigLocation.ofService) names a program or a file, which the hub never writes there",
-            hint: "find out who has changed it: the hub may have been broken into")
     }
 
     /// Returns an error if the client certificate has expired.

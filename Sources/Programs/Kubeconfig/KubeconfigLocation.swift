@@ -24,12 +24,11 @@ struct KubeconfigLocation: Hashable {
         } else {
             let listed = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
             // As in kubectl, $KUBECONFIG replaces ~/.kube/config.
-            let home = listed.isEmpty ? environment["HOME"].map { "\($0)/.kube/config" } : nil
-            let defaults = ["admin.kubeconfig", home, listed.isEmpty ? Self.ofService : nil].compactMap(\.self).map {
+            let defaults = [environment["HOME"].map { "\($0)/.kube/config" }, Self.ofService].compactMap(\.self).map {
                 Candidate(paths: [$0], source: "default", isNamed: false)
             }
             let variable = Candidate(paths: listed, source: "$KUBECONFIG", isNamed: listed.count == 1)
-            candidates = listed.isEmpty ? defaults : [variable] + defaults
+            candidates = listed.isEmpty ? defaults : [variable]
         }
     }
 

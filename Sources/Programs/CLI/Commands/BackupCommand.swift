@@ -106,6 +106,7 @@ struct BackupCommand: ParsableCommand {
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
+            try context.becomeOwner(of: dataDirectory)
             try await checkTarget(in: context)
             var hub = HubConfiguration(
                 dataDirectory: context.absolute(dataDirectory), host: "", port: 0, version: CorbelVersion.current)

@@ -15,6 +15,7 @@ struct HubCommand: ParsableCommand {
             """,
         subcommands: [
             Status.self, Storage.self, Backups.self, Policy.self, Key.self, RotateKeys.self, SetupCode.self,
+            AdminKubeconfig.self,
             Migrate.self,
         ])
 

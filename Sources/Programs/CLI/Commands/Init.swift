@@ -30,7 +30,8 @@ struct Init: TerminalCommand {
               corbel init --from corbel-starter-0.1.0.tar
             """)
 
-    private static let defaults = "/etc/default/corbel", serviceKubeconfig = "/var/lib/corbel/admin.kubeconfig"
+    private static let defaults = "/etc/default/corbel"
+    static let serviceKubeconfig = "/var/lib/corbel/admin.kubeconfig"
 
     @OptionGroup var options: GlobalOptions
 
@@ -182,7 +183,7 @@ struct Init: TerminalCommand {
                  corbel cluster create NAME --hosts HOST,HOST,HOST --endpoint FREE-ADDRESS \\
                    --set loadBalancerAddresses=FIRST-LAST\(project)
 
-            Keep a copy of \(context.signingKeyPath ?? "") on another machine: hosts accept no update without it.
+            Move \(context.signingKeyPath ?? "") off the hub's machine, and back it up: it signs all updates of hosts.
 
             """
         // Only the hub's own administrator gets a code.

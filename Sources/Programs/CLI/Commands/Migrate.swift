@@ -45,6 +45,7 @@ struct Migrate: TerminalCommand {
     }
 
     func run(in context: CommandContext) async throws -> Int32 {
+        for case .sqlite(let directory) in [source, target] { try context.becomeOwner(of: directory) }
         let summary = try await migrate(in: context)
         let (from, to) = (summary.source, summary.target)
         let json: JSONValue = ["from": .string(from), "to": .string(to), "objects": JSONValue(summary.objects)]

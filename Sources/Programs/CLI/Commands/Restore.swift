@@ -48,6 +48,7 @@ struct Restore: TerminalCommand {
     var output = OutputFormat.table
 
     func run(in context: CommandContext) async throws -> Int32 {
+        try context.becomeOwner(of: dataDirectory)
         let target = context.absolute(dataDirectory)
         // After a failure, the user of an appliance may choose to set up a new hub.
         if !discardsOwnCluster { try await HubRestore.reserve(target, files: context.files) }

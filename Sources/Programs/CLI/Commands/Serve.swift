@@ -20,7 +20,7 @@ struct Serve: AsyncParsableCommand, Sendable {
 
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
                 --tls-san hub.example.com
-              kubectl --kubeconfig /var/lib/corbel/admin.kubeconfig get edgehosts
+              corbel host list --kubeconfig /var/lib/corbel/admin.kubeconfig
 
             With --store, several hubs share the objects in an etcd cluster, and with --registry-bucket the \
             registry. Each has its own data directory, and all need the recovery key of the first:
@@ -213,6 +213,7 @@ struct Serve: AsyncParsableCommand, Sendable {
     private static let imageRates = 0.1...100_000
 
     func run() async throws {
+        try CommandContext.process.becomeOwner(of: dataDirectory)
         if endsWithInput { ParentMonitor.exitWhenInputCloses() }
         logFormat.bootstrap()
         var logger = Logger(label: "corbel")
@@ -281,8 +282,11 @@ struct Serve: AsyncParsableCommand, Sendable {
             omitsControllers
             ? Self.noControllersWarning + "\n"
             : setupCode.map { SetupCode.instructions(url, $0) + recoveryKeyAdvice } ?? ""
-        return "serving on \(url)\n" + warning + console
-            + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
+        // Root reads the log of the package's hub, and must not give kubectl a file of that hub's account.
+        let example =
+            kubeconfigPath == Init.serviceKubeconfig
+            ? "corbel hub status" : "kubectl --kubeconfig \(kubeconfigPath) get namespaces"
+        return "serving on \(url)\n" + warning + console + "try: \(example)\n"
     }
 
     /// Names only the file, since the banner may end up in a log.

@@ -29,6 +29,7 @@ struct BearerOptions: ParsableArguments, Sendable {
     /// Creates a token, and returns it with its expiry.
     func token(in context: CommandContext) async throws -> (text: String, expires: Timestamp) {
         let bearer = try user.map { try UserTokenIssuer.Bearer(user: $0, groups: groups) } ?? .administrator
+        try context.becomeOwner(of: dataDirectory)
         let issuer = UserTokenIssuer(
             dataDirectory: context.absolute(dataDirectory), files: context.files, time: context.time,
             random: context.random)

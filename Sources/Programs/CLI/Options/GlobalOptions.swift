@@ -5,7 +5,7 @@ struct GlobalOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp(
             """
-            The kubeconfig to use. (default: $CORBEL_KUBECONFIG, then $KUBECONFIG, then ./admin.kubeconfig, then \
+            The kubeconfig to use. (default: $CORBEL_KUBECONFIG, then $KUBECONFIG, then \
             ~/.kube/config, then /var/lib/corbel/admin.kubeconfig)
             """, valueName: "file"),
         completion: .file())

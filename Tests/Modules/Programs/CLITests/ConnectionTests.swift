@@ -56,15 +56,6 @@ struct ConnectionTests {
         - {name: provider, user: {auth-provider: {name: oidc}}}
         """
 
-    @Test("The kubeconfig that the hub's account can write cannot have root's files sent anywhere")
-    func refusesFilesInKubeconfigOfService() throws {
-        let text = Samples.kubeconfig(server: "https://hub", user: ["tokenFile": "/root/.config/corbel/signing.key"])
-        let own = try KubeconfigFile(parsing: text, from: "/root/.kube/config").context(nil)
-        let ofService = try KubeconfigFile(parsing: text, from: KubeconfigLocation.ofService).context(nil)
-        try KubeconfigLoader.requireHarmless(own)
-        #expect(throws: (any Error).self) { try KubeconfigLoader.requireHarmless(ofService) }
-    }
-
     @Test("A context has a server, a namespace and credentials, embedded or in files")
     func parsesContexts() throws {
         let file = try KubeconfigFile(parsing: Self.text, from: "kubeconfig")
@@ -228,12 +219,12 @@ struct ConnectionTests {
         let both = ["CORBEL_KUBECONFIG": "c", "KUBECONFIG": "k1:k2"]
         #expect(paths("o", both) == [["o"]])
         #expect(paths(nil, both) == [["c"]])
-        #expect(paths(nil, ["KUBECONFIG": "k1:k2"]) == [["k1", "k2"], ["admin.kubeconfig"]])
+        #expect(paths(nil, ["KUBECONFIG": "k1:k2"]) == [["k1", "k2"]])
         #expect(
             paths(nil, ["HOME": "/home/ada"]) == [
-                ["admin.kubeconfig"], ["/home/ada/.kube/config"], [KubeconfigLocation.ofService],
+                ["/home/ada/.kube/config"], [KubeconfigLocation.ofService],
             ])
-        #expect(paths(nil, ["HOME": "/home/ada", "KUBECONFIG": "k"]) == [["k"], ["admin.kubeconfig"]])
+        #expect(paths(nil, ["HOME": "/home/ada", "KUBECONFIG": "k"]) == [["k"]])
         let missing = KubeconfigLocation(option: "o", environment: [:]).missing
         #expect(missing.message == "there is no kubeconfig at o, which is set by --kubeconfig")
     }
@@ -312,7 +303,7 @@ struct ConnectionTests {
             let context = CommandContext(
                 environment: [:], directory: hub.directory, files: LinuxFiles(), time: clock,
                 random: SystemRandom(), terminal: RecordingTerminal())
-            let options = try GlobalOptions.parse([])
+            let options = try GlobalOptions.parse(["--kubeconfig", "admin.kubeconfig"])
             let failure = await #expect(throws: UserFacingError.self) {
                 try await context.connected(options) { connection in
                     let request = HTTPRequest("GET", connection.server + "/version")

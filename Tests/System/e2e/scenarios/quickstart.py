@@ -108,7 +108,8 @@ def follow_next_guides(test: Scenario, root: Operator):
     nginx.config["Cmd"] = ["nginx", "-e", "stderr", "-c", "/nginx.conf"]
     containers.write_layout(root.home / "nginx", nginx)
     root.shell("corbel image push nginx docker.io/library/nginx:1.27")
-    root.shell("ln -s /usr/lib/corbel/kubectl ~/bin; install -D /var/lib/corbel/admin.kubeconfig ~/.kube/config")
+    root.shell("ln -s /usr/lib/corbel/kubectl ~/bin")
+    root.shell("corbel hub kubeconfig | install -D -m 600 /dev/stdin ~/.kube/config")
     page = root.shell(
         f"curl --silent --cacert /var/lib/corbel/pki/ca.pem https://{mirrors.HUB_NAME}:7443/docs/tutorial.html"
     )

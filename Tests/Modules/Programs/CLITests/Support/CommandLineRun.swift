@@ -27,6 +27,8 @@ struct CommandLineRun: Sendable {
         _ words: [String], in directory: String, environment: [String: String] = [:], input: String = "",
         isInteractive: Bool = false, time: any TimeSource = SystemClock()
     ) async throws {
+        // A `TestHub` has its data in the working directory.
+        let environment = environment.merging(["KUBECONFIG": directory + "/admin.kubeconfig"]) { given, _ in given }
         let terminal = RecordingTerminal(input: input, isInteractive: isInteractive)
         let context = CommandContext(
             environment: environment, directory: directory, files: LinuxFiles(), time: time, random: SystemRandom(),
