@@ -36,7 +36,7 @@ class Certificates:
             "-addext",
             "basicConstraints=CA:FALSE",
             "-addext",
-            f"subjectAltName=IP:{address}",
+            f"subjectAltName=IP:{address},DNS:localhost",
         )
 
     def serve(self, respond) -> str:

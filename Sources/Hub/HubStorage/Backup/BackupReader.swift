@@ -46,7 +46,9 @@ public struct BackupReader {
             let parts = header.name.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
                 .map { String(repairing: $0) }
             // Prevents path traversal.
-            guard missing.remove(header.name) != nil || parts.count > 1 && ["pki", "registry"].contains(parts[0]),
+            guard
+                missing.remove(header.name) != nil
+                    || parts.count > 1 && ["audit", "pki", "registry"].contains(parts[0]),
                 parts.allSatisfy({ !$0.isEmpty && $0.utf8.first != UInt8(ascii: ".") })
             else { throw invalid("\(header.name.debugDescription) is not a file of a backup") }
             let digest = try await copy(header, to: target(header.name), files: files)

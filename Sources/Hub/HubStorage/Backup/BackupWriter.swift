@@ -118,8 +118,9 @@ actor BackupWriter {
 extension BackupWriter.Part {
     /// The file `name` of a directory.
     static func file(_ name: String, size: Int, in root: String, files: any FileReader) -> Self {
-        // Reading allocates what it requests. Only keys and certificates change their size, and by little.
-        let range = 0..<Int64(size + 4096)
+        // Reading allocates what it requests. A log keeps growing, and is cut where it ended. Other files that change
+        // are small, and are replaced as a whole.
+        let range = 0..<Int64(name.hasPrefix("audit/") && name.hasSuffix(".log") ? size : size + 4096)
         return .member(.init(name: name, size: Int64(size)) { files.stream("\(root)/\(name)", range: range) })
     }
 

@@ -6,8 +6,8 @@ import EffectsLinux
 import PKI
 import ResourceStore
 
-/// Backs up a hub while it serves: its store, its keys and its registry, in one file that its recovery key opens. The
-/// audit log is left out, and the administrator's kubeconfig is written again at every start.
+/// Backs up a hub while it serves: its store, its keys, its audit log and its registry, in one file that its recovery
+/// key opens. The administrator's kubeconfig is written again at every start.
 public struct HubBackup: Sendable {
     /// What a new backup is called.
     public enum Naming: Sendable {
@@ -110,6 +110,9 @@ public struct HubBackup: Sendable {
                 .file(name, size: try await files.entry(at: "\(root)/\(name)")?.size ?? 0, in: root, files: files))
         }
         parts.append(.tree("pki", in: directory.path, files: files) { $0 != RecoveryKey.path })
+        // The head comes first, because it must not name a line that the copies of the logs lack.
+        parts.append(.tree("audit", in: directory.path, files: files) { !$0.hasSuffix(".log") })
+        parts.append(.tree("audit", in: directory.path, files: files) { $0.hasSuffix(".log") })
         guard !excludesRegistry else { return parts }
         let bucket = try await hub.bucket?.open(files: files, time: directory.time)
         func registry(_ name: String, where isIncluded: @escaping @Sendable (String) -> Bool) -> BackupWriter.Part {

@@ -9,6 +9,7 @@ import ResourceStore
 ///
 ///     restoring/             the store, while it starts a new history and its clusters are marked
 ///     pki/ registry/ VERSION as they were backed up
+///     audit/                 likewise, unless the directory still has its own, which is newer
 ///     store.sqlite.restored  the finished store; `restoring` is removed then
 ///     store.sqlite           by a single rename, which completes the restore
 ///
@@ -94,10 +95,12 @@ public struct HubRestore: Sendable {
     func unpack(_ reader: BackupReader, into path: String, purpose: Purpose) async throws -> BackupReport {
         let staging = "\(path)/\(Self.staging)"
         try await files.remove(staging)
+        try await files.remove(path + "/restored-audit")
         try await files.makeDirectory(staging, mode: 0o700)
         var reader = reader
         var found = try await reader.unpack(to: files) { name in
             if name == BackupManifest.store { return "\(staging)/\(name)" }
+            if name.hasPrefix("audit/") { return purpose == .serving ? "\(path)/restored-\(name)" : nil }
             return purpose == .storeCheck && name.hasPrefix("registry/") ? nil : "\(path)/\(name)"
         }
         let archived = try await store.check("\(staging)/\(BackupManifest.store)")
@@ -121,9 +124,18 @@ public struct HubRestore: Sendable {
             let flush = try await SubprocessRunner().run(
                 Command("sync", ["--file-system", path], timeout: .seconds(14_400)))
             guard flush.isSuccess else { throw EffectError(.ioError, "cannot flush \(path): \(flush.failureReason)") }
+            try await adoptAuditLog(in: path)
         }
         try await finish(path)
         return found
+    }
+
+    private func adoptAuditLog(in path: String) async throws {
+        let restored = path + "/restored-audit"
+        guard try await files.exists(restored), try await !files.exists(path + "/audit") else {
+            return try await files.remove(restored)
+        }
+        try await files.rename(restored, to: path + "/audit")
     }
 
     /// Gives the restore an ID, so that this hub and the original never remove each other's backups.
