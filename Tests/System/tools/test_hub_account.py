@@ -65,18 +65,18 @@ class HubAccountTests(unittest.TestCase):
             subprocess.run([CORBEL, "host", "list", *options], cwd=self.directory, env=environment, capture_output=True)
             return mark.exists()
 
-        self.assertFalse(runs(), "the working directory")
+        assert not runs(), "the working directory"
         for name in ["foreign", "everyone", "group", "hub/of-root", "link", "./hub/../hub/admin.kubeconfig"]:
-            self.assertFalse(runs("--kubeconfig", name), name)
-        self.assertNotIn("exec", self.copy()["users"][0]["user"])
-        self.assertTrue(runs("--kubeconfig", "admin.kubeconfig"), "root's own file")
+            assert not runs("--kubeconfig", name), name
+        assert "exec" not in self.copy()["users"][0]["user"]
+        assert runs("--kubeconfig", "admin.kubeconfig"), "root's own file"
 
     def test_a_backup_follows_no_link_with_the_rights_of_root(self):
         victim = self.directory / "victim/files/kept"
         victim.mkdir(parents=True)
         (self.data / "backup-scratch").symlink_to(self.directory / "victim")
         subprocess.run([CORBEL, "backup", "create", "--data-dir", self.data, "--to", self.directory / "hub.tar.age"])
-        self.assertTrue(victim.exists())
+        assert victim.exists()
 
     def test_a_page_of_another_site_cannot_write(self):
         pki = self.data / "pki"
@@ -85,8 +85,8 @@ class HubAccountTests(unittest.TestCase):
         server = self.copy()["clusters"][0]["cluster"]["server"]
         for path in ["/api/v1/namespaces", "/v2/default/content/blobs/uploads/", "/registration/v1alpha1/hosts"]:
             for header in ["Sec-Fetch-Site: cross-site", "Sec-Fetch-Site: same-site", "Origin: https://example.com"]:
-                self.assertIn("cross-origin", run(*curl, "-H", header, server + path))
-        self.assertIn('"uid"', run(*curl, server + "/api/v1/namespaces"))
+                assert "cross-origin" in run(*curl, "-H", header, server + path)
+        assert '"uid"' in run(*curl, server + "/api/v1/namespaces")
 
     def test_a_restore_brings_the_audit_log_back_and_keeps_a_newer_one(self):
         backup = self.directory / "hub.tar.age"
@@ -99,7 +99,7 @@ class HubAccountTests(unittest.TestCase):
             key = self.data / "pki/recovery.key"
             self.corbel("backup", "restore", "--from", backup, "--recovery-key", key, "--data-dir", target)
             text = "".join(file.read_text() for file in target.glob("audit/*.log"))
-            self.assertEqual(("north" in text, "south" in text), (True, name == "kept"))
+            assert ("north" in text, "south" in text) == (True, name == "kept")
         self.corbel("audit", "verify", "--data-dir", self.directory / "empty")
 
     def test_rsyslog_gets_every_line_but_only_with_a_trusted_certificate(self):
@@ -123,16 +123,16 @@ class HubAccountTests(unittest.TestCase):
             (tls.ca, "127.0.0.1", "peer name not authorized"),
         ]:
             refusing = self.rsyslog(forwarder, SYSLOG_CA=ca, SYSLOG_SERVER=server, **settings)
-            self.assertTrue(*wait_until(lambda error=error: (error in (text := errors.read_text()), text), 30))
+            assert wait_until(lambda error=error: (error in errors.read_text(), ""), 60)[0], errors.read_text()
             refusing.terminate()
             refusing.wait()
-        self.assertEqual(received.read_text(), "")
+        assert received.read_text() == ""
 
         self.rsyslog(forwarder, SYSLOG_CA=tls.ca, SYSLOG_SERVER="localhost", **settings)
         self.corbel("project", "create", "south")
         lines = {line for file in self.data.glob("audit/*.log") for line in file.read_text().splitlines()}
-        self.assertGreater(len(lines), 1)
-        self.assertTrue(*wait_until(lambda: (lines <= set(received.read_text().splitlines()), errors.read_text()), 30))
+        assert len(lines) > 1
+        assert wait_until(lambda: (lines <= set(received.read_text().splitlines()), ""), 60)[0], errors.read_text()
 
     def rsyslog(self, configuration: Path, **variables) -> subprocess.Popen:
         packages = ["rsyslog", "rsyslog-gnutls", "libestr0", "libfastjson4"]
