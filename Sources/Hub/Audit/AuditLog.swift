@@ -93,6 +93,8 @@ public actor AuditLog {
         let tail = try await AuditTail.find(in: directory, files: files)
         let log = AuditLog(directory, tail, files: files, time: time, limits: limits, logger: logger)
         await log.start(tail, version: version)
+        // A backup or a crash in the first second would otherwise leave a log without a head, which looks truncated.
+        if tail.firstSequences.isEmpty { await log.synchronize() }
         return log
     }
 
