@@ -52,7 +52,7 @@ struct BackupRecord: NestedObject {
 extension BackupRecord {
     /// Reads the record from its value in a copy of the store.
     init(encrypted value: [UInt8]?, with recoveryKey: RecoveryKey) {
-        let plain = value.flatMap { recoveryKey.decrypt($0, named: Self.key.text) }
+        let plain = value.flatMap { recoveryKey.values.decrypt($0, named: Self.key.text) }
         self.init(json: (try? JSONValue(parsing: plain ?? [])) ?? [:])
     }
 }

@@ -42,13 +42,13 @@ public struct HubKeys: Sendable, Hashable, CustomStringConvertible {
 
     /// Returns the keys as a shared store has them: the private ones encrypted, in base64.
     func encrypted(with key: RecoveryKey) throws -> HubKeys {
-        try mapPrivateKeys { Array(Base64.encode(try key.encrypt($1, named: $0)).utf8) }
+        try mapPrivateKeys { Array(Base64.encode(try key.values.encrypt($1, named: $0)).utf8) }
     }
 
     /// - Throws: `conflict` if the hubs of `store` use another recovery key.
     func decrypted(with key: RecoveryKey, of store: String) throws -> HubKeys {
         try mapPrivateKeys { name, text in
-            if let plain = key.decrypt(Base64.decode(String(repairing: text)) ?? [], named: name) {
+            if let plain = key.values.decrypt(Base64.decode(String(repairing: text)) ?? [], named: name) {
                 return plain
             }
             throw StatusError(

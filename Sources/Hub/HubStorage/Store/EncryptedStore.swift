@@ -18,7 +18,7 @@ public struct EncryptedStore: ResourceStore {
             let sample = try await base.list(prefix, at: nil, limit: 3, after: nil).entries.filter {
                 $0.key != DataVersion.key
             }
-            guard !sample.isEmpty, sample.allSatisfy({ key.isForeign($0.value) }) else { continue }
+            guard !sample.isEmpty, sample.allSatisfy({ key.values.isForeign($0.value) }) else { continue }
             throw StatusError(
                 .invalid, "the store is not encrypted with \(key): pass the hub's own key with --recovery-key")
         }
@@ -32,7 +32,8 @@ public struct EncryptedStore: ResourceStore {
 
     /// A damaged value stays as it is, so that its reader treats it like any other that it cannot parse.
     private func decrypted(_ entry: StoreEntry) -> StoreEntry {
-        guard Self.isSecret(entry.key), let value = recoveryKey.decrypt(entry.value, named: entry.key.text) else {
+        guard Self.isSecret(entry.key), let value = recoveryKey.values.decrypt(entry.value, named: entry.key.text)
+        else {
             return entry
         }
         return StoreEntry(entry.key, value, entry.revision)
@@ -53,7 +54,7 @@ public struct EncryptedStore: ResourceStore {
     }
 
     public func put(_ key: StoreKey, _ value: [UInt8], expecting: StoreExpectation) async throws -> StoreOutcome {
-        let stored = Self.isSecret(key) ? try recoveryKey.encrypt(value, named: key.text) : value
+        let stored = Self.isSecret(key) ? try recoveryKey.values.encrypt(value, named: key.text) : value
         return decrypted(try await base.put(key, stored, expecting: expecting))
     }
 
