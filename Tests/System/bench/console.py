@@ -166,7 +166,7 @@ class Site:
                 "status": {
                     "address": address,
                     "agentVersion": "0.1.0",
-                    "agentCapabilities": ["AgentImages", "PodSecurity"],
+                    "agentCapabilities": ["AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests"],
                     "bootID": uid,
                     "os": {"slot": "A", **slot},
                     "slots": {"booted": "A", "committed": "A", "a": {**slot, "state": "Complete"}},

@@ -122,7 +122,7 @@ class Hub(conformance.Hub):
         status = {
             "address": address,
             "agentVersion": "0.1.0",
-            "agentCapabilities": ["AgentImages", "PodSecurity"],
+            "agentCapabilities": ["AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests"],
             "bootID": uid,
             "slots": slots,
             "os": {"slot": slots["booted"], "version": booted["version"], "digest": booted["digest"]},

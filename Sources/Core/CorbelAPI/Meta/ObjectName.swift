@@ -11,6 +11,12 @@ public enum ObjectName {
                 + "digits and '-', without dots")
     }
 
+    /// The namespace of Corbel's objects at a site, which layers cannot use.
+    public static let reservedNamespace = "corbel-system"
+
+    /// The hub's Secret with the keys that open a host's encrypted data without its TPM.
+    public static func recoveryKey(ofHost host: String) -> String { "\(host).recovery-key" }
+
     public static func controlPlane(_ cluster: String) -> String { "\(cluster)-control-plane" }
     /// The MachineDeployment, MachineSet and MachineHealthCheck of a pool.
     public static func pool(_ pool: String, of cluster: String) -> String { "\(cluster)-\(pool)" }

@@ -142,12 +142,22 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.hostKeys",
             "The SHA-256 digest of the public key of each claimed host, unless it is revoked. The site issues a "
                 + "certificate for such a key once that from the hub has expired.", .omitEmpty, .hubToSite)
+        public let outdatedAgents = Field<[String]?>(
+            "status.outdatedAgents", "The claimed hosts whose agents lack the capability ReservedNamespace.",
+            .hostNames, .hubToSite)
         public let bmcs = Field<[String: ManagementController]>(
             "status.bmcs", "`spec.bmc` of the claimed hosts, by their names.", .omitEmpty, .hubToSite)
         public let resetCompleted = Field<[String]>(
             "status.resetCompleted", "The hosts in `pendingReset` that have been reset.", .hostNames, .hubToSite)
 
         // What the cluster's owner observes.
+        public let siteNamespace = Field<String?>(
+            "status.siteNamespace", "The namespace of Corbel's objects at the site. Absent if it is the project's.",
+            .dnsLabel, .siteToHub)
+        public let exposedCAGeneration = Field<Int?>(
+            "status.exposedCAGeneration",
+            "The last generation of the CAs whose keys Corbel 0.1.0 kept readable in the site's API.", .counter,
+            .siteToHub)
         public let currentRevision = Field<String?>(
             "status.currentRevision", "The revision that every host runs.", .siteToHub)
         public let kubernetesVersion = Field<String?>(

@@ -5,6 +5,10 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     case agentImages = "AgentImages"
     /// The agent has the API server enforce a default Pod Security level.
     case podSecurity = "PodSecurity"
+    /// The agent finds its site's objects in the reserved namespace, and decrypts the Secrets there.
+    case reservedNamespace = "ReservedNamespace"
+    /// The agent keeps the container images of a revision by their digests.
+    case imageDigests = "ImageDigests"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

@@ -112,6 +112,7 @@ public struct EdgeHost: TypedResource, JSONView {
             .init("Address", field: fields.address),
             .age,
             .init("Agent", field: fields.agentVersion, wide: true),
+            .init("Encryption", field: HostInventory.fields.encryption, in: fields.inventory, wide: true),
             .init("Held Until", field: UpdateHold.fields.until, in: fields.updateHold, wide: true),
             .init("Hold Reason", field: UpdateHold.fields.reason, in: fields.updateHold, wide: true),
         ])

@@ -16,6 +16,8 @@ public struct HostInventory: NestedObject {
             "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
         public let imageRoomBytes = Field<Int64?>(
             "imageRoomBytes", "The free space for downloading an image, in bytes.")
+        public let encryption = Field<Encryption?>(
+            "encryption", "Whether Corbel encrypts the host's data, and whether the hub has the recovery key.")
         public let hubCAs = Field<[String]>(
             "hubCAs", "The SHA-256 of the last 8 CAs that the host trusts for the hub.", .count(0...8),
             .each(.length(0...64)), .omitEmpty)
@@ -27,6 +29,15 @@ public struct HostInventory: NestedObject {
             .count(0...HostInventory.discardedFileLimit), .each(.length(0...256)))
         public let discardedFileCount = Field<Int?>(
             "discardedFileCount", "The number of all changed files in /etc that an OS upgrade would discard.", .counter)
+    }
+
+    /// The state of a host's data partition.
+    public enum Encryption: String, CaseIterable, Sendable, FieldValue {
+        case off = "Off"
+        /// The TPM opens it, and the hub has its recovery key.
+        case tpm = "TPM"
+        /// The TPM opens it, and the hub has no recovery key yet.
+        case noRecoveryKey = "NoRecoveryKey"
     }
 
     /// The length at which `discardedFiles` is cut off.

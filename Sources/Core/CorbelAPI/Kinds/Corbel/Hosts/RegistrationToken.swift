@@ -41,6 +41,7 @@ public struct RegistrationToken: TypedResource, JSONView {
             .init("Uses", field: fields.uses, otherwise: 0),
             .init("MaxUses", field: fields.maxUses),
             .init("Cluster", field: fields.clusterName),
+            .init("Hosts", "integer", .count(fields.hostNames.path), "The number of names that it is limited to."),
             .age,
         ])
 

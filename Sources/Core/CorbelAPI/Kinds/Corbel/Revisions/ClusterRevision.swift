@@ -40,6 +40,10 @@ public struct ClusterRevision: TypedResource, JSONView {
         public let profiles = Field<[RevisionProfile]>(
             "spec.profiles", "The profiles that the revision was built from.")
         public let layers = Field<[RevisionLayer]>("spec.layers", "The layers in installation order.", .required)
+        public let imageDigests = Field<[String: String]?>(
+            "spec.imageDigests",
+            "The digests of the layers' container images, by their names. Hosts get no other tag from the hub. Absent "
+                + "if the cluster follows tags.", .needs(.imageDigests))
         public let variables = Field<[RevisionVariable]>("spec.variables", "The values of the variables.")
         public let settings = Field<ClusterSettings>(
             "spec.settings", "The site properties, SSH keys, user data and backup policy.", .omitEmpty)
@@ -101,6 +105,12 @@ public struct ClusterRevision: TypedResource, JSONView {
 
     /// The OS images, Kubernetes images and agent images of all architectures.
     public var imageFiles: [String] { systemImages + kubernetesImages + agentImages }
+
+    /// The container images of all layers, sorted. Those of `imageDigests` appear both by tag and by digest.
+    public var containerImages: [String] {
+        let pinned = (self.imageDigests ?? [:]).map { "\($0.key)@\($0.value)" }
+        return Set(self.layers.flatMap { $0.images }).union(pinned).sorted()
+    }
 
     /// Returns the image files for the hosts of one architecture; `nil` for each that the revision does not have.
     public func imageFiles(for architecture: Architecture) -> (system: String?, kubernetes: String?, agent: String?) {
