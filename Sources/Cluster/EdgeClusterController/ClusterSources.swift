@@ -24,7 +24,7 @@ enum ClusterSources {
         watch(ImageQuarantine.groupKind) { _, _ in { cluster in !cluster.openUpdates.isEmpty } }
     }
 
-    /// Of a host's status, only its reachability, its key, its address, its site properties and what
+    /// Of a host's status, only its reachability, its key, its address, its agent, its site properties and what
     /// a repair needs are read.
     private static var hostChanges: ChangePredicate {
         .spec { host in
@@ -32,7 +32,7 @@ enum ClusterSources {
             let fields = EdgeHost.fields
             let paths = [
                 fields.publicKeyDigest.path, fields.outage.path, fields.repairStatus.path, fields.address.path,
-                fields.siteStatus.path,
+                fields.siteStatus.path, fields.agentVersion.path, fields.agentCapabilities.path,
             ]
             return [reachability] + paths.map { host.json[path: $0] }
         }

@@ -151,6 +151,7 @@ struct EdgeClusterStatus {
         written.hostKeys = claimedHosts.reduce(into: [:]) { keys, host in
             if host.isApproved, !host.isRevoked { keys[host.name] = host.publicKeyDigest }
         }
+        written.outdatedAgents = claimedHosts.filter { $0.agent?.has(.reservedNamespace) == false }.map(\.name).sorted()
         written.bmcs = claimedHosts.reduce(into: [:]) { $0[$1.name] = $1.bmc }
         written.setWaits(waits, by: EdgeCluster.hubWaitAuthor, now: now)
         let new = Set(writtenUpdates.map(\.name))

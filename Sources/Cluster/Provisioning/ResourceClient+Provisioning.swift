@@ -27,13 +27,6 @@ extension ResourceClient {
         return true
     }
 
-    /// Lists one kind after the other.
-    func objects(of kinds: [GroupKind], _ options: ListOptions) async throws -> [Unstructured] {
-        var objects: [Unstructured] = []
-        for kind in kinds { objects += try await list(kind, options).items }
-        return objects
-    }
-
     /// Tries each write, and reports refusals at the cluster. The next pass decides again on those that fail.
     func attempt(_ mutations: [Mutation], for cluster: EdgeCluster, time: any TimeSource, logger: Logger) async throws {
         let errors = ObjectErrors(of: "corbel-provisioner", client: self, time: time, logger: logger)

@@ -10,7 +10,7 @@ import PKI
 public import SiteServices
 
 /// The two servers of a host's cache: one for its containerd, and on a control-plane host, one for the site's other
-/// hosts. The latter also has the ``HostCertificateIssuer``.
+/// hosts. The latter also has the ``HostCertificateIssuer`` and the ``JoinCredentialHandler``.
 public struct ContentServers: Sendable {
     /// The port for containerd, on loopback. The OS image names it in `hosts.toml`.
     static let mirrorPort = 7445
@@ -48,8 +48,11 @@ public struct ContentServers: Sendable {
     /// Serves the site whenever this is a control-plane host, until it is cancelled.
     public func servePeers() async throws {
         let audience = ContentHandler.Audience.peers { [site] in try await site.allows($0, toRead: $1, isCached: $2) }
+        let credentials = JoinCredentialHandler(others: content(for: audience), namespace: registration.namespace) {
+            try await access.administrator()
+        }
         let handler = HostCertificateIssuer(
-            others: content(for: audience), namespace: registration.namespace,
+            others: credentials, namespace: registration.namespace,
             site: { [access] in try await access.administrator() }, time: effects.time, random: effects.random,
             logger: logger)
         while true {

@@ -15,7 +15,8 @@ struct PeerAuthenticator: Authenticator {
         guard let host = host(named: name) else {
             throw StatusError(.unauthorized, "\(name) is not a host of the project \(namespace)")
         }
-        return UserInfo(name: host, groups: [UserInfo.authenticatedGroup])
+        let groups = name.hasPrefix(NodeAccess.userPrefix) ? [] : [JoinCredentialHandler.agentGroup]
+        return UserInfo(name: host, groups: groups + [UserInfo.authenticatedGroup])
     }
 
     /// Returns the host that a certificate's common name stands for.

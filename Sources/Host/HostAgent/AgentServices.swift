@@ -56,7 +56,8 @@ struct AgentServices: Sendable {
         self.effects = wrapped
         let access = SiteAccess(
             effects: effects, directory: directory, hub: hub,
-            balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
+            balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort),
+            project: registration.namespace)
         self.directory = directory
         self.access = access
         link = MachineLink(
@@ -218,7 +219,8 @@ struct AgentServices: Sendable {
             logger: logger)
         let dryRunner = DryRunner(
             hubURL: hub.url, httpClient: { await hub.httpClient() },
-            site: { try await access.isReady() ? access.administrator() : nil }, time: effects.time, logger: logger)
+            site: { try await access.isReady() ? access.unmappedAdministrator() : nil }, time: effects.time,
+            logger: logger)
         let requests = SiteRequests(
             connections: configuration.acceptsConnections ? connections : nil, dryRunner: dryRunner)
         let relay = HubRelay(address: configuration.address, namespace: registration.namespace, access: access)
@@ -294,7 +296,7 @@ struct AgentServices: Sendable {
                 // would break the signature.
                 let key = owner.name == OwnerClients.hub ? await hub.revisionKey : nil
                 return (owner.client, owner.namespace, key)
-            }, secondAddress: { [trials] in try await trials.secondAddress() })
+            }, secondAddress: { [trials] in try await trials.secondAddress() }, decrypt: access.decrypted(bootstrap:))
     }
 
     var executor: ActionExecutor {

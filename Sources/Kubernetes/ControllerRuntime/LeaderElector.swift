@@ -142,9 +142,10 @@ public struct LeaderElector: Sendable {
             case .read(let key):
                 return .read(try await client.find(Lease.self, namespace: key.namespace, name: key.name))
             case .write(.create(let object)):
-                return .written(Lease(try await client.create(object, WriteOptions(fieldManager: "leader-election"))))
+                return .written(
+                    Lease(try await client.create(object, WriteOptions(fieldManager: "corbel-leader-election"))))
             case .write(.update(let object)):
-                let options = WriteOptions(fieldManager: "leader-election")
+                let options = WriteOptions(fieldManager: "corbel-leader-election")
                 return .written(Lease(try await client.update(object, subresource: nil, options)))
             default: preconditionFailure("leader election writes only its lease")
             }

@@ -1,6 +1,13 @@
 public import CorbelAPI
 
 extension ResourceClient {
+    /// Lists one kind after the other.
+    public func objects(of kinds: [GroupKind], _ options: ListOptions) async throws -> [Unstructured] {
+        var objects: [Unstructured] = []
+        for kind in kinds { objects += try await list(kind, options).items }
+        return objects
+    }
+
     /// Calls `body` with each object of a kind. Only one page is in memory at a time: a process rarely returns the
     /// memory that the list of a whole fleet has taken.
     ///

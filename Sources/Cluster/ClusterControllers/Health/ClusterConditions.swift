@@ -82,7 +82,7 @@ public struct ClusterConditions {
             return (.isTrue, (.upToDate, "the cluster matches its spec"))
         }
         if let update = desiredUpdate {
-            let advice = update.awaitsApproval ? ": `corbel approve \(update.name) -n \(update.namespace)`" : ""
+            let advice = update.awaitsApproval ? ": `corbel approve \(update.name) -n \(update.hubNamespace)`" : ""
             return (.isFalse, (update.displayPhase, "the update \(update.name) is \(update.displayPhase)\(advice)"))
         }
         if let update = ongoingUpdate, update.awaitsWindow {

@@ -145,6 +145,7 @@ public struct ClusterStatusReconciler: Reconciler {
             counts[pool.name] = object.flatMap(PoolScale.activeReplicas)
         }
         status.hostCount = hosts.count
+        if scope.namespace == ObjectName.reservedNamespace { status.siteNamespace = scope.namespace }
         status.memberDetails = scope.memberDetails
         status.datastoreLeader = scope.datastoreLeader
         status.readyHosts = scope.machines.count { $0.isTrue(.ready) }

@@ -47,8 +47,8 @@ struct MissingImage {
     }
 
     private func remedy(layers: [RevisionLayer]) -> String {
-        let push = "bring it to the hub with `corbel bundle push` or `corbel image push`"
-        switch (cause, layers.first { $0.images.contains(name) }) {
+        let push = "bring it to the hub with `corbel bundle push` or `corbel image push`, approve the update"
+        switch (cause, layers.first { $0.images.contains { $0 == name || name.hasPrefix("\($0)@") } }) {
         case (.invalidName, _): return "correct its name, which is invalid"
         case (.pullForbidden, _): return "change imagePullPolicy from Never to IfNotPresent"
         case (.pullFails, let layer?):

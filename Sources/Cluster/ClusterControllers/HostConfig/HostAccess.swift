@@ -8,7 +8,7 @@ struct HostAccess {
     private(set) var binding: RoleBinding
 
     /// - Parameter machine: The host's Machine, which owns the permissions.
-    init(_ machine: Machine) {
+    init(_ machine: Machine, project: String) {
         role = Role(namespace: machine.namespace, name: "corbel:host:\(machine.name)")
         role.rules = [
             PolicyRule(["get", "list", "watch"], of: [HostMachine.definition.plural], in: [APIGroup.infrastructure]),
@@ -25,7 +25,7 @@ struct HostAccess {
         binding = RoleBinding(namespace: role.namespace, name: role.name)
         binding.role = RoleReference(kind: Role.definition.kind, name: role.name)
         binding.subjects = [
-            RoleSubject(.user, EdgeHost.userName(namespace: machine.namespace, name: machine.hostName))
+            RoleSubject(.user, EdgeHost.userName(namespace: project, name: machine.hostName))
         ]
         role.labels[WellKnown.clusterName] = machine.clusterName
         role.setController(machine)

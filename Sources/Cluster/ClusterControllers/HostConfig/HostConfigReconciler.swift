@@ -6,7 +6,7 @@ public import CorbelAPI
 ///
 /// No reconciler creates a credential. The first host generates the cluster's CAs itself. For the other hosts, the
 /// site's leader publishes a short-lived token, and for the control plane the CAs, in the Secret `<cluster>-join`, with
-/// an entry for each role. This reconciler copies the entry.
+/// an entry for each role. This reconciler copies the entry. The agent's client encrypts both Secrets.
 public struct HostConfigReconciler: Reconciler {
     public let name = "host-config"
     public var primary: GroupKind { HostConfig.groupKind }
@@ -45,7 +45,7 @@ public struct HostConfigReconciler: Reconciler {
         let scope = ClusterScope(snapshot, of: config)
         var decision = Decision()
         let content = BootstrapContent(config, scope)
-        let access = scope.hasWorkloadAPI ? content.machine.map(HostAccess.init) : nil
+        let access = scope.hasWorkloadAPI ? content.machine.map { HostAccess($0, project: scope.hubNamespace) } : nil
         let isRevoked = scope.edgeCluster?.revokedHosts.contains(content.host) == true
         // A pause does not delay the end of access.
         if isRevoked { access?.end(in: scope, &decision) }

@@ -19,8 +19,8 @@ struct LayerPlan {
         let names = Set(wanted.map(\.name))
         // An inventory is created when the installation of its layer begins.
         removed = maps.filter { !names.contains($0.label(LayerInventory.layerLabel) ?? "") }.sorted { left, right in
-            (right.creationTimestamp?.microseconds ?? 0, right.name)
-                < (left.creationTimestamp?.microseconds ?? 0, left.name)
+            (right.firstCreation?.microseconds ?? 0, right.name)
+                < (left.firstCreation?.microseconds ?? 0, left.name)
         }.map { Layer($0.label(LayerInventory.layerLabel) ?? "", in: nil, $0, among: inventories, scope, now) }
         // Nodes need the layers up to the pod network to become ready. Once a later one is installed, none waits.
         let later = wanted.indices.filter { wanted[$0].type > .cni && !layers[$0].isEmpty }

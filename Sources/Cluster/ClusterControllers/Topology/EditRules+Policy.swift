@@ -13,7 +13,7 @@ extension EditRules {
             "matchConditions": Self.named(conditions(exempting: controllers)), "variables": Self.named(variables),
             "validations": validations,
         ]
-        return Unstructured.admissionPolicy("corbel.\(cluster.namespace).\(cluster.name)", spec: policy)
+        return Unstructured.admissionPolicy("corbel.\(cluster.hubNamespace).\(cluster.name)", spec: policy)
     }
 
     private static func rule(for kind: ResourceDefinition) -> JSONValue {

@@ -52,7 +52,7 @@ public struct EditRules: Sendable {
             ? ObjectName.controlPlane(cluster.name) : ObjectName.pool(pool.name, of: cluster.name)
     }
 
-    private var source: String { "the EdgeCluster \(cluster.namespace)/\(cluster.name) at the hub" }
+    private var source: String { "the EdgeCluster \(cluster.hubNamespace)/\(cluster.name) at the hub" }
 
     var creationMessage: String {
         "Corbel creates the objects of this cluster; add hosts and pools to spec.pools of \(source)"

@@ -105,7 +105,7 @@ public struct ClusterUpdateReconciler: Reconciler {
         let approval = Wait(
             .pendingApproval, "the update to \(update.toRevision) requires approval", on: update.key,
             unblockedBy: "exactly this revision is approved with "
-                + "`corbel approve \(update.name) -n \(update.namespace)`")
+                + "`corbel approve \(update.name) -n \(update.hubNamespace)`")
         guard update.isApproved || update.isActive else { return decision.wait(approval) }
         if update.phase == .pendingApproval, let other = blocker(of: update, context.scope) {
             return decision.wait(other)
@@ -120,7 +120,7 @@ public struct ClusterUpdateReconciler: Reconciler {
             return decision.wait(
                 Wait(
                     .paused, "the rollout is paused", on: update.key,
-                    unblockedBy: "it is resumed with `corbel rollout resume \(update.name) -n \(update.namespace)`"))
+                    unblockedBy: "it is resumed with `corbel rollout resume \(update.name) -n \(update.hubNamespace)`"))
         }
         if let error = rollout.versionError {
             status.halt(reason: .kubernetesRefused, message: error, now: context.now)
@@ -171,7 +171,7 @@ public struct ClusterUpdateReconciler: Reconciler {
             Wait(
                 .outsideWindow, window.text, on: update.key,
                 unblockedBy: "the window opens, or the update is allowed to continue before with "
-                    + "`corbel approve \(update.name) -n \(update.namespace) --outside-windows`"))
+                    + "`corbel approve \(update.name) -n \(update.hubNamespace) --outside-windows`"))
     }
 
     /// Treats the hosts as outside a maintenance window.

@@ -87,7 +87,7 @@ struct Rollout {
     /// What a user can do about a halted rollout.
     var remedy: String {
         if versionError != nil { return "the EdgeCluster requests a Kubernetes version that every host can move to" }
-        let name = "\(context.update.name) -n \(context.update.namespace)"
+        let name = "\(context.update.name) -n \(context.update.hubNamespace)"
         let retry = "it is retried with `corbel rollout resume \(name)`"
         let start: ClusterRevision? = scope.find(context.update.fromRevision)
         let newest = scope.hostMachines.compactMap { SemanticVersion($0.running?.kubernetesVersion ?? "") }.max()

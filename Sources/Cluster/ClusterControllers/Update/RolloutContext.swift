@@ -43,7 +43,7 @@ struct RolloutContext {
         Wait(
             .systemPodNotReady, "\(consequence): \(unready.message)", on: unready.pod.key,
             unblockedBy: "the pod becomes ready or is replaced by one that is; or, if only this update can repair it, "
-                + "the update is approved with `corbel approve \(update.name) -n \(update.namespace) "
+                + "the update is approved with `corbel approve \(update.name) -n \(update.hubNamespace) "
                 + "--ignore-system-pods`")
     }
 

@@ -19,7 +19,7 @@ public struct ClusterChecks {
         let state = site.isUnreachable ? [] : [phase, members, health]
         return CheckGroup(
             name: "cluster \(cluster.namespace)/\(cluster.name)",
-            checks: [spec] + state + [reachability, decision] + hostChecks)
+            checks: [spec] + state + [reachability, decision] + keys + hostChecks)
     }
 
     private var summary: EdgeClusterSummary { EdgeClusterSummary(cluster) }
@@ -32,6 +32,19 @@ public struct ClusterChecks {
         let name = "the spec is accepted"
         guard let error = summary.validationError else { return .ok(name) }
         return .failure(name, error, hint: explainHint)
+    }
+
+    private var keys: [CheckResult] {
+        guard let exposed = cluster.exposedCAGeneration else { return [] }
+        let rotation = cluster.currentSettings?.caRotation ?? CARotation()
+        if rotation >= CARotation(generation: exposed + 1, step: .complete) { return [] }
+        return [
+            .warning(
+                "only the hosts have had the CA keys",
+                "Corbel 0.1.0 kept them in Secrets of the site's namespace \(cluster.namespace)",
+                hint: "run `corbel cluster rotate-ca \(cluster.name) -n \(cluster.namespace)`, or without kubeadm "
+                    + "create the cluster again; then change the credentials of its BMCs, provider and bucket")
+        ]
     }
 
     private var phase: CheckResult {

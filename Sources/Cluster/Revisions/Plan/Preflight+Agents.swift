@@ -24,6 +24,9 @@ extension Preflight {
             if let (capability, field) = missing.min(by: { $0.value < $1.value }) {
                 return lack(of: capability, for: field, on: host, agent)
             }
+            if joins, !isReplaced, cluster.siteNamespace != nil, !agent.has(.reservedNamespace) {
+                return lack(of: .reservedNamespace, for: "a new host of this site", on: host, agent)
+            }
             guard agent.skew() == .tooOld, !isReplaced else { return nil }
             return Finding(
                 .risks, .agentVersionSkew, host: host.name,
@@ -48,8 +51,13 @@ extension Preflight {
             .blocks, .agentCapabilityMissing, host: host.name,
             message: "\(host.name) runs the agent \(agent.version), which lacks the capability "
                 + "\(capability.rawValue) that \(field) needs",
-            remedy: way + (capability == .podSecurity ? "; until then, set that value to privileged" : ""))
+            remedy: way + (alternatives[capability].map { "; until then, \($0)" } ?? ""))
     }
+
+    private static let alternatives: [AgentCapability: String] = [
+        .podSecurity: "set that value to privileged",
+        .imageDigests: "set pack.content.pinImages to false in the values of the Kubernetes layer",
+    ]
 }
 
 extension ClusterRevision {

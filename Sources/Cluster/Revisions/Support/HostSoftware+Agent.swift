@@ -1,9 +1,24 @@
 import CorbelAPI
 
 extension HostSoftware {
+    private var agent: AgentRelease? { revision.agentImage == nil ? os?.agent : agentOfImage }
+
+    /// Refuses the return to an agent that cannot lead the site any more.
+    func agentFindings(after running: HostSoftware) -> [Finding] {
+        guard running.agent?.has(.reservedNamespace) == true, let agent, !agent.has(.reservedNamespace) else {
+            return []
+        }
+        return [
+            Finding(
+                .blocks, .agentCapabilityMissing,
+                message: "the agent \(agent.version) cannot run a site that uses \(ObjectName.reservedNamespace)",
+                remedy: "keep the newer agent with options.agent.uri (docs/how-to/update-the-agents.md)")
+        ]
+    }
+
     /// The problems of the agent that hosts run after the change.
     var agentFindings: [Finding] {
-        guard let agent = revision.agentImage == nil ? os?.agent : agentOfImage else { return [] }
+        guard let agent else { return [] }
         let title = "the agent \(agent.version) of " + (revision.agentImage == nil ? osTitle : "options.agent.uri")
         let hub = "the hub \(CorbelVersion.current)"
         let newer = "name a newer agent image in options.agent.uri (docs/how-to/update-the-agents.md)"

@@ -37,7 +37,7 @@ public struct HostSoftware: Sendable {
         guard let running else { return ownFindings }
         let known = Set(running.ownFindings)
         return ownFindings.filter { !known.contains($0) } + containerdFindings(after: running)
-            + etcdFindings(after: running)
+            + etcdFindings(after: running) + agentFindings(after: running)
     }
 
     private var ownFindings: [Finding] {

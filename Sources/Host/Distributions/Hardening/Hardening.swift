@@ -132,10 +132,10 @@ public struct Hardening: Sendable {
         return configuration.prettyText + "\n"
     }
 
-    /// Returns the key that encrypts in the content of ``encryptionFile``, as `{name, secret}`.
-    public static func encryptionKey(in configuration: JSONValue) -> JSONValue? {
+    /// Returns the keys in the content of ``encryptionFile``, each as `{name, secret}`. The first encrypts.
+    public static func encryptionKeys(in configuration: JSONValue) -> [JSONValue] {
         let provider = configuration["resources"]?.arrayValue?.first?["providers"]?.arrayValue?.first
-        return provider?["aescbc", "keys"]?.arrayValue?.first
+        return provider?["aescbc", "keys"]?.arrayValue ?? []
     }
 
     /// Refuses a change of ``encryptionFlag``, since another file may lack the key of the stored Secrets.

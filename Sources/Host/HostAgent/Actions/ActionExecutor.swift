@@ -233,7 +233,8 @@ public struct ActionExecutor: Sendable {
             for: point, published: node.rotationKeys, stored: stored.flatMap(RotationKeys.init(json:)))
         if let keys { return try node.distribution.rotate(node.specification, to: point, with: keys) }
         guard isRequired, point.step != .complete else { return nil }
-        throw HostFailure(.unavailable, "the site's leader has not published the keys of \(point.text) yet")
+        throw HostFailure(
+            .unavailable, node.credentialProblem ?? "the site's leader has not published the keys of \(point.text) yet")
     }
 
     private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
@@ -467,7 +468,8 @@ public struct ActionExecutor: Sendable {
 
     private func join(_ node: NodeSettings) throws -> [HostStep] {
         guard let material = node.join, material.admits(configuration.name) else {
-            throw HostFailure(.unavailable, "the bootstrap Secret does not contain join material yet")
+            throw HostFailure(
+                .unavailable, node.credentialProblem ?? "the bootstrap Secret does not contain join material yet")
         }
         return material.steps(for: node.distribution.joinMaterial, host: configuration.name, balancer: site.balancer)
             + (try node.distribution.join(node.specification))

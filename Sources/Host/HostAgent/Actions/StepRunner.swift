@@ -79,7 +79,7 @@ struct StepRunner: Sendable {
                 try await effects.files.writeDurably(target, bundle.blocks.first?.bytes ?? [], mode: 0o644)
             case .set(let field, let value, let path): try await set(field, to: value, inKubeconfig: path)
             case .rewriteSecrets(let generation):
-                guard let administrator = try await conditions.site.administrator() else {
+                guard let administrator = try await conditions.site.unmappedAdministrator() else {
                     throw HostFailure(.notFound, "the host has no kubeconfig of the administrator")
                 }
                 try await administrator.rewriteSecrets(generation: generation)

@@ -23,6 +23,8 @@ struct NodeSettings: Sendable {
     var caRotation = CARotation()
     /// The keys that the site has published for its latest rotation; `nil` in a local copy.
     var rotationKeys: RotationKeys?
+    /// Why `join` and `rotationKeys` could not be decrypted.
+    var credentialProblem: String?
     /// Whether the kernel must be in FIPS mode.
     var requiresFIPS = false
     /// `nil` if the host lacks the settings of its revision, and uses those of another.
@@ -39,6 +41,8 @@ struct SettingsReader: Sendable {
     let owner: @Sendable () async -> (client: any ResourceClient, namespace: String, revisionKey: SignatureVerifier?)?
     /// Returns the host's address of the other IP family.
     var secondAddress: @Sendable () async throws -> String? = { nil }
+    /// Returns the bootstrap Secret in plain text.
+    var decrypt: @Sendable (Secret) async throws -> Secret = { $0 }
 
     private var identity: HostIdentityStore {
         HostIdentityStore(directory: configuration.dataDirectory, files: record.files)
@@ -65,8 +69,16 @@ struct SettingsReader: Sendable {
         // Parse the settings first: unusable ones must not replace a copy.
         var node = try nodeSettings(settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
         if node.specification.podCIDR.contains(",") { node.specification.secondAddress = try await secondAddress() }
-        node.join = try fresh?.secret.document("join").map { try JoinMaterial(json: $0) }
-        node.rotationKeys = fresh?.secret.document("rotation").flatMap(RotationKeys.init(json:))
+        do {
+            if let encrypted = fresh?.secret {
+                let secret = try await decrypt(encrypted)
+                node.join = try secret.document("join").map { try JoinMaterial(json: $0) }
+                node.rotationKeys = secret.document("rotation").flatMap(RotationKeys.init(json:))
+            }
+        } catch let error as StatusError where error.reason != .invalid {
+            // Most tasks need neither.
+            node.credentialProblem = "no control-plane host provides this host's credentials: \(error.message)"
+        }
         guard own != nil else { return node }
         node.site = SiteTrial.Revision(
             name: state.revision, shared: settings.site, own: settings.ownSite,

@@ -20,6 +20,12 @@ public struct ObsoleteKeys: Sendable {
 
     /// Returns those of a snapshot's keys that have to be removed.
     func select(from keys: [String]) -> [String] {
+        // A site of 0.1.0 has its objects in the project's namespace.
+        let obsolete = Set([namespace, ObjectName.reservedNamespace].flatMap { select(from: keys, in: $0) })
+        return keys.filter(obsolete.contains)
+    }
+
+    private func select(from keys: [String], in namespace: String) -> [String] {
         func names(below prefix: String) -> [String] {
             let full = Self.root + prefix
             return keys.filter { $0.hasPrefix(full) }.map { String($0.dropFirst(full.count)) }

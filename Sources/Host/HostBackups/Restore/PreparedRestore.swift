@@ -11,7 +11,7 @@ public import PKI
 ///     restore/ID/archive.tar.gz.age   the download, until the preparation is complete
 ///     restore/ID/content/pki/      the cluster's CAs and keys
 ///     restore/ID/datastore.db      the snapshot without its ``ObsoleteKeys``
-///     restore/ID/prepared          written last
+///     restore/ID/prepared          the agent's version, written last; empty from 0.1.0
 public struct PreparedRestore: Sendable {
     let id: String
     private let directory: String
@@ -70,7 +70,7 @@ public struct PreparedRestore: Sendable {
             try await datastore.saveSnapshot(to: snapshot)
         }
         try await trial.removeData()
-        try await effects.files.writeDurably(marker, [], mode: 0o600)
+        try await effects.files.writeDurably(marker, Array(CorbelVersion.current.utf8), mode: 0o600)
         try await effects.files.remove(download)
     }
 
@@ -83,6 +83,18 @@ public struct PreparedRestore: Sendable {
     ) async throws -> [HostStep] {
         guard try await isComplete() else {
             throw HostFailure(.notFound, "this host has not prepared the snapshot of the restore \(id)")
+        }
+        if try await effects.files.read(marker, limit: 1024).isEmpty {
+            // The agent that this one has replaced does not know the reserved namespace.
+            let obsolete = ObsoleteKeys(namespace: ObjectName.reservedNamespace, cluster: node.clusterName)
+            let datastore = effects.datastore(of: distribution, at: trial.address)
+            try await trial.removeData()
+            try await datastore.serve(snapshot: snapshot, in: trial.scratch) { [snapshot] scratch in
+                try await scratch.remove(obsolete.select(from: scratch.keys(below: ObsoleteKeys.root)))
+                try await scratch.saveSnapshot(to: snapshot + ".new")
+            }
+            try await effects.files.rename(snapshot + ".new", to: snapshot)
+            try await trial.removeData()
         }
         let source = distribution.joinMaterial
         var steps: [HostStep] = []

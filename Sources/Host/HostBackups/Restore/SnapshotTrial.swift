@@ -24,7 +24,7 @@ struct SnapshotTrial: Sendable {
 
     private var content: String { directory + "/content" }
     private var database: String { "\(content)/\(SnapshotArchive.database)" }
-    private var scratch: String { directory + "/scratch" }
+    var scratch: String { directory + "/scratch" }
     /// The directory with the snapshot's CAs and keys.
     var credentials: String { "\(content)/\(SnapshotArchive.credentials)" }
 

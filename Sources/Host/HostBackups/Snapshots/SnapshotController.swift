@@ -106,7 +106,9 @@ public struct SnapshotController: Component {
         var names: [String] = []
         let present = try await archives.list()
         for own in present {
-            guard var stored = snapshots.first(where: { $0.uid == own.uid && $0.takenBy == own.takenBy }) else {
+            // The move to the reserved namespace has changed the UIDs.
+            let same = snapshots.filter { $0.uid == own.uid || $0.name == own.name && $0.digest == own.digest }
+            guard var stored = same.first(where: { $0.takenBy == own.takenBy }) else {
                 if own.awaitsCopy(fromBefore: cluster) { names.append(own.name) }
                 continue
             }

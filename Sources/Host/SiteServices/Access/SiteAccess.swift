@@ -9,6 +9,8 @@ import PKI
 public import ResourceClient
 
 /// Clients of the site's API servers. Most connect through this host's balancer.
+///
+/// They show Corbel's objects as the hub has them: in the project's namespace, and for the administrator decrypted.
 public struct SiteAccess: Sendable {
     public let effects: HostEffects
     public let directory: SiteDirectory
@@ -19,9 +21,12 @@ public struct SiteAccess: Sendable {
     public let assignedHub = Observed<HubAssignment?>(nil)
     /// The certificate from the hub that the site has rejected, because only one of them has moved to another hub.
     let rejectedCertificate = Observed<[UInt8]>([])
+    private let project: String
     private let kubeconfigs: KubeconfigReader
 
-    public init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint) {
+    public init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint, project: String)
+    {
+        self.project = project
         self.effects = effects
         self.directory = directory
         self.hub = hub
@@ -39,8 +44,15 @@ public struct SiteAccess: Sendable {
         let identity = try await hostIdentity(trusting: caBundle)
         if !isUsable(identity), let administrator = try await administrator() { return administrator }
         let httpClient = try effects.httpClient(identity)
-        return KubeClient(
-            server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
+        return inProject(
+            KubeClient(
+                server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent"))
+    }
+
+    /// Returns a client with the ``ProjectMapping``.
+    func inProject(_ site: any ResourceClient) -> any ResourceClient {
+        let mapping = ProjectMapping(project: project) { try await directory.usesReservedNamespace(at: site) }
+        return MappedClient(base: site, mapping: mapping)
     }
 
     /// Returns the identity with which this host reads the content of others; `nil` while the site is unknown. A host
@@ -74,14 +86,23 @@ public struct SiteAccess: Sendable {
 
     /// Returns a client with all permissions; `nil` on a host outside the control plane.
     public func administrator() async throws -> (any ResourceClient)? {
-        try await client([effects.files.nodeLayout().adminKubeconfig])
+        try await unmappedAdministrator().map(inProject)
+    }
+
+    /// Like ``administrator()``, but with all namespaces as they are, for work on the objects of applications.
+    public func unmappedAdministrator() async throws -> (any ResourceClient)? {
+        guard let site = try await client([effects.files.nodeLayout().adminKubeconfig]) else { return nil }
+        return MappedClient(base: site, mapping: SecretEncryption(files: effects.files))
     }
 
     /// Returns a client with all permissions for one API server, which bypasses the balancer.
     public func administrator(at server: SocketEndpoint) async throws -> any ResourceClient {
-        KubeClient(
+        let site = KubeClient(
             server: "https://\(server)", httpClient: try await directClient(), registry: .site,
             userAgent: "corbel-agent")
+        // The server may be that of a restored cluster, which the directory does not describe.
+        return MappedClient(
+            base: site, mapping: ProjectMapping(project: project, isReserved: site.usesReservedNamespace))
     }
 
     /// Returns the client for the leader's lease, whose requests neither depend on another host's API server nor
@@ -98,6 +119,32 @@ public struct SiteAccess: Sendable {
         var identity = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig).identity
         identity.retriesConnections = false
         return try effects.httpClient(identity)
+    }
+
+    /// Sends a request to the agent of one control-plane host after the other, and returns the first successful body.
+    func sendToPeers(
+        _ method: String, _ path: String, body: [UInt8] = [], as identity: ClientIdentity
+    ) async throws
+        -> [UInt8]
+    {
+        var identity = identity
+        identity.retriesConnections = false
+        let client = try effects.httpClient(identity)
+        var failure = StatusError(.serviceUnavailable, "no control-plane host is known")
+        let ready = await directory.backends()
+        let others = await directory.otherServers()
+        for server in others.filter(ready.contains) + others.filter({ !ready.contains($0) }) {
+            let url = "https://\(SocketEndpoint(host: server.host, port: SiteDirectory.peerPort))\(path)"
+            do {
+                let response = try await client.send(
+                    HTTPRequest(method, url, body: body, timeout: .seconds(15)), limit: 1 << 20)
+                if response.status == 200 { return response.body }
+                _ = try response.document(from: url)
+            } catch let error as StatusError {
+                failure = error
+            }
+        }
+        throw failure
     }
 
     /// Returns the IP addresses of the cluster's hosts; none on a worker, and while no API server responds.

@@ -3,6 +3,7 @@ import Distributions
 public import Effects
 public import HostStorage
 import PKI
+import ResourceClient
 
 /// What this host knows of its site: the addresses of the API servers, their CA, and which are ready.
 ///
@@ -18,6 +19,7 @@ public actor SiteDirectory {
     private var isLoaded = false
     /// When the first of the cluster's CAs expires. They change only together with the bundle.
     private var caExpiry: (bundle: [UInt8], time: Timestamp?)?
+    private var isReserved = false
     private var readiness = APIServerReadiness()
     /// Whether the agent is doing something that may restart this host's API server or datastore member.
     private var mayRestartOwnServer = false
@@ -124,11 +126,20 @@ public actor SiteDirectory {
         (known, isLoaded) = (site, true)
     }
 
+    /// Whether the site uses the reserved namespace. Only a restore undoes that, so it is remembered.
+    func usesReservedNamespace(at site: any ResourceClient) async throws -> Bool {
+        if !isReserved, try await site.usesReservedNamespace() { isReserved = true }
+        return isReserved
+    }
+
+    func forgetNamespace() { isReserved = false }
+
     func adopt(hostCertificate: PEM) { self.hostCertificate = hostCertificate }
 
     /// Forgets the site of a host that no longer belongs to a cluster.
     public func forget() async throws {
         hostCertificate = nil
+        isReserved = false
         guard try await address() != nil else { return }
         try await store.remove(.site)
         known = nil

@@ -57,6 +57,8 @@ public struct SiteFinder: Component {
             try await directory.learn(address)
             return true
         } catch let error as StatusError {
+            // A spare is not reset when its cluster returns to a snapshot of 0.1.0.
+            if error.reason == .forbidden { await directory.forgetNamespace() }
             if error.reason == .unauthorized {
                 let certificate = try await hub.identity(trusting: []).certificate
                 access.rejectedCertificate.change { $0 = certificate }

@@ -34,28 +34,9 @@ public struct HostCertificateRequester: Component {
         let name = EdgeHost.userName(namespace: registration.namespace, name: registration.name)
         let key = try PrivateKey(pem: PEM(bytes: identity.privateKey))
         let request = try SigningRequest(CertificateSubject(commonName: name), key: key)
-        await directory.adopt(hostCertificate: try await send(request, trusting: caBundle))
+        let issued = try await access.sendToPeers(
+            "POST", HostCertificateIssuer.path, body: request.pem.bytes, as: ClientIdentity(caBundle: caBundle))
+        await directory.adopt(hostCertificate: PEM(bytes: issued))
         logger.notice("got a certificate from the site, because that from the hub is not usable")
-    }
-
-    /// Tries one control-plane host after the other, and returns the first certificate.
-    private func send(_ request: SigningRequest, trusting caBundle: [UInt8]) async throws -> PEM {
-        var anonymous = ClientIdentity(caBundle: caBundle)
-        anonymous.retriesConnections = false
-        let client = try access.effects.httpClient(anonymous)
-        var failure = StatusError(.serviceUnavailable, "no control-plane host is known")
-        for server in await access.directory.otherServers() {
-            let endpoint = SocketEndpoint(host: server.host, port: SiteDirectory.peerPort)
-            let url = "https://\(endpoint)\(HostCertificateIssuer.path)"
-            do {
-                let response = try await client.send(
-                    HTTPRequest("POST", url, body: request.pem.bytes, timeout: .seconds(15)), limit: 64 << 10)
-                guard response.status == 200 else { throw StatusError(json: try JSONValue(parsing: response.body)) }
-                return PEM(bytes: response.body)
-            } catch let error as StatusError {
-                failure = error
-            }
-        }
-        throw failure
     }
 }

@@ -97,14 +97,18 @@ public struct PivotImporter: Component {
     ///     immediate retry would not help.
     ///   - definesKinds: Whether to check the site's CustomResourceDefinitions, which takes longer than the rest.
     private func step(_ written: inout [Mutation], definesKinds: Bool) async throws -> Bool {
-        guard let site = try await access.administrator(),
+        guard let unmapped = try await access.unmappedAdministrator(),
             let cluster = try await clusterName(), let sealed = try await fetch(cluster)
         else { return false }
         let bundle = PivotBundle(json: sealed["bundle"] ?? [:])
         try check(bundle, of: cluster)
         let edgeCluster = EdgeCluster(json: sealed["cluster"] ?? [:])
         await machine.hold(PivotStatus(of: edgeCluster)?.isUnderWay ?? false)
-        if definesKinds { try await SiteKinds(site: site, logger: logger).define() }
+        let site = access.inProject(unmapped)
+        if definesKinds {
+            try await SiteKinds(site: site, logger: logger).define()
+            try await NamespaceMigrator(project: registration.namespace, site: unmapped).adoptNewSite()
+        }
         let held = try await snapshot(of: site, namespace: edgeCluster.namespace)
         guard let pivot = PivotImport(bundle: bundle, cluster: edgeCluster, site: held) else { return false }
         let epoch = sealed["bundle", "epoch"] ?? 0

@@ -6,6 +6,7 @@ public import CorbelAPI
 import Effects
 public import HostStorage
 public import HubConnection
+import HubSync
 public import Logging
 import PKI
 import Providers
@@ -15,7 +16,7 @@ import ResourceClient
 /// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
 /// from the hub and status to it. A site continues without the link when it is down.
 public struct SiteLeader: Sendable {
-    static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
+    static let lease = ReservedNamespace.lease
 
     let registration: HostRegistrationRecord
     let effects: HostEffects
@@ -51,7 +52,7 @@ public struct SiteLeader: Sendable {
     /// Takes part in the leader election if the host has an API server and has not withdrawn.
     private func campaign() async throws {
         guard await access.directory.hasAPIServer(), let certificate = await currentCertificate(),
-            let site = try? await access.administrator(),
+            let site = try? await access.unmappedAdministrator(),
             let withdrawal = leadership.enterElection(at: effects.time.uptime)
         else { return }
         defer { leadership.leaveElection() }
@@ -71,7 +72,7 @@ public struct SiteLeader: Sendable {
             LeaderElection.Configuration(identity: registration.name, lease: Self.lease),
             client: try await access.candidate(), time: effects.time, random: effects.random, logger: logger)
         try await election.run(until: withdrawal) { transitions in
-            leadership.startTerm(SiteLeadership.Term(number: transitions, site: site))
+            leadership.startTerm(SiteLeadership.Term(number: transitions, site: access.inProject(site)))
             defer { leadership.endTerm() }
             // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
             let term = LeadershipTerm(transitions: transitions)
@@ -82,8 +83,37 @@ public struct SiteLeader: Sendable {
     private func lead(_ site: any ResourceClient, _ term: LeadershipTerm) async throws {
         // The leader may be the first host with another version of Corbel.
         try await SiteKinds(site: site, logger: logger).define()
+        let migrator = NamespaceMigrator(project: registration.namespace, site: site)
+        try await migrator.adoptNewSite()
+        var failure: (error: any Error, uptime: Duration)?
+        while try await !access.directory.usesReservedNamespace(at: site) {
+            let trigger = MigrationTrigger(migrator: migrator, time: effects.time, failure: failure, due: Signal())
+            try await runTogether([
+                { try await control(site, term, isReserved: false, with: trigger) }, trigger.due.wait,
+            ])
+            try Task.checkCancellation()
+            guard trigger.due.isSent else { return }
+            do {
+                logger.notice("moving the site's objects", metadata: ["namespace": "\(ReservedNamespace.name)"])
+                try await migrator.migrate(attempt: effects.random.uuid())
+            } catch let error as StatusError {
+                failure = (error, effects.time.uptime)
+            }
+        }
+        try await control(site, term, isReserved: true, with: ReservedNamespaceController(migrator: migrator))
+    }
+
+    /// Runs the reconcilers and the leader's components. Reconcilers also apply layers, so they see the namespaces as
+    /// they are.
+    private func control(
+        _ unmapped: any ResourceClient, _ term: LeadershipTerm, isReserved: Bool, with extra: any Component
+    ) async throws {
+        let site = access.inProject(unmapped)
+        let active = isReserved ? ReservedNamespace.name : registration.namespace
+        let inactive = InactiveNamespace(name: isReserved ? registration.namespace : ReservedNamespace.name)
         let runner = ControllerRunner(
-            client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
+            client: MappedClient(base: unmapped, mapping: inactive), reconcilers: Reconcilers.site(term: term),
+            time: effects.time, random: effects.random,
             name: "corbel-site", logger: logger, reading: Reconcilers.siteQueries,
             layerContent: { blob in
                 // No reconciler can apply a layer before it has the content.
@@ -93,7 +123,7 @@ public struct SiteLeader: Sendable {
         let publisher = JoinPublisher(
             namespace: registration.namespace, address: access.directory.ownServer.host, effects: effects, site: site,
             logger: logger)
-        let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access)
+        let policy = EditPolicyPublisher(namespace: active, site: unmapped, access: access)
         let endpoint = EndpointPublisher(
             host: registration.key, site: site,
             hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
@@ -104,7 +134,7 @@ public struct SiteLeader: Sendable {
             makeClient: { try effects.httpClient($0) })
         let components: [any Component] = [
             publisher, policy, endpoint, LinkController(link: link, hub: hub, time: effects.time),
-            SiteRolesController(site: site),
+            SiteRolesController(site: site), extra,
             RotationPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger),
             AccessIssuerController(
                 namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),

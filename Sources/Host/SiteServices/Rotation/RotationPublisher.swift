@@ -93,7 +93,7 @@ extension RotationKeys {
         let signer = try await PrivateKey(pem: first("sa.key")).successor()
         (new["sa.key"], new["sa.pub"]) = (try signer.pem.text, try signer.publicKey.text)
         let encryption = try JSONValue(parsing: try await read(Hardening.encryptionFile))
-        guard let key = Hardening.encryptionKey(in: encryption) else {
+        guard let key = Hardening.encryptionKeys(in: encryption).first else {
             throw StatusError(.invalid, "\(Hardening.encryptionFile) has no key")
         }
         let next: JSONValue = [

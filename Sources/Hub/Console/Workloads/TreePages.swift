@@ -71,8 +71,9 @@ enum TreePages {
 
     private static func objects(ofLayer layer: String, _ frame: WorkloadFrame) async throws -> HTML {
         let selector = ConfigMap.inventorySelector(layer: layer, cluster: frame.cluster.name)
+        let home = frame.cluster.siteNamespace ?? frame.cluster.namespace
         let inventory =
-            try await frame.site.list(.configMap, in: frame.cluster.namespace, [("labelSelector", selector)])
+            try await frame.site.list(.configMap, in: home, [("labelSelector", selector)])
             .first.map { ConfigMap($0).layerObjects } ?? []
         var (objects, events) = ([Unstructured](), [Event]())
         let namespaces = Set(inventory.filter { WorkloadKind($0.key.kind) != nil }.map(\.key.namespace))

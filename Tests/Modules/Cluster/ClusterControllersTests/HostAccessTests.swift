@@ -45,7 +45,7 @@ struct HostAccessTests {
     }()
 
     private static let policy = {
-        let access = HostAccess(machine)
+        let access = HostAccess(machine, project: machine.namespace)
         return AccessPolicy([Unstructured(access.role), Unstructured(access.binding)])
     }()
 

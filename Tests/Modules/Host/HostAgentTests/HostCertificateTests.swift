@@ -67,7 +67,8 @@ extension AccessIssuerTests {
             var effects = host.effects
             effects.time = SystemClock()
             let access = SiteAccess(
-                effects: effects, directory: host.directory, hub: host.hub, balancer: host.site.balancer)
+                effects: effects, directory: host.directory, hub: host.hub, balancer: host.site.balancer,
+                project: "default")
             let address = SiteAddress(endpoints: ["192.0.2.1:6443", "192.0.2.2:6443"], caBundle: "CA")
             try await access.directory.learn(address)
             let requester = HostCertificateRequester(

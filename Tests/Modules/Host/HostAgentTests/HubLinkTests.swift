@@ -29,7 +29,8 @@ struct HubLinkTests {
         _ = try await hub.register()
         #expect(proxies.withLock { $0 } == [proxy])
         let balancer = SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort)
-        let site = SiteAccess(effects: effects, directory: host.directory, hub: hub, balancer: balancer)
+        let site = SiteAccess(
+            effects: effects, directory: host.directory, hub: hub, balancer: balancer, project: "default")
         #expect(try await site.host() != nil)
         #expect(proxies.withLock { $0 } == [proxy, nil])
     }

@@ -32,7 +32,8 @@ struct KubeconfigReaderTests {
             return httpClient
         }
         let site = SiteAccess(
-            effects: effects, directory: host.directory, hub: host.hub, balancer: host.site.balancer)
+            effects: effects, directory: host.directory, hub: host.hub, balancer: host.site.balancer, project: "default"
+        )
         for certificate in ["first", "first", "second"] {
             try await host.files.writeDurably(rotated, Array(certificate.utf8), mode: 0o600)
             #expect(try await site.node() != nil)

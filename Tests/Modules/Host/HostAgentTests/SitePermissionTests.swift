@@ -73,7 +73,7 @@ struct SitePermissionTests {
         machine.uid = "machine-uid"
         machine.clusterName = "edge"
         machine.annotations[Annotation.host] = "edge-1"
-        let (access, admin) = (HostAccess(machine), try controlPlane.client())
+        let (access, admin) = (HostAccess(machine, project: machine.namespace), try controlPlane.client())
         _ = try await admin.create(access.role, by: "test")
         _ = try await admin.create(access.binding, by: "test")
         let host = try controlPlane.client(as: EdgeHost.userName(namespace: namespace, name: "edge-1"))

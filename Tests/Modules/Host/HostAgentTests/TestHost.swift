@@ -97,7 +97,8 @@ struct TestHost {
     var site: SiteAccess {
         SiteAccess(
             effects: effects, directory: directory, hub: hub,
-            balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
+            balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort),
+            project: configuration.namespace)
     }
 
     var handover: SiteHandover {
