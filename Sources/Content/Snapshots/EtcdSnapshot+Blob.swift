@@ -12,8 +12,7 @@ extension EtcdSnapshot {
 
     /// Sets `status.images`, which keeps the images in the registry after the revision is deleted with its cluster.
     public mutating func recordImages(of revision: ClusterRevision) {
-        let containers: Set<String> = Set(revision.layers.flatMap { $0.images })
-        let all = revision.imageFiles + containers.sorted()
+        let all = revision.imageFiles + revision.containerImages
         self.images = Array(all.filter { $0.utf8.count <= 1024 }.prefix(Self.imageLimit))
     }
 

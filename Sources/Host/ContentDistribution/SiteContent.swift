@@ -74,7 +74,7 @@ public struct SiteContent: Sendable, Hashable {
 extension SiteContent.Revision {
     init(_ revision: ClusterRevision) {
         let layers = revision.layerContents.compactMap { Digest($0.digest) }.map { ContentItem.blob($0, .layers) }
-        let images = Set(revision.layers.flatMap(\.images)).sorted().compactMap { ContentItem(image: $0) }
+        let images = revision.containerImages.compactMap { ContentItem(image: $0) }
         self.init(name: revision.name, items: layers + images, systems: Self.files(revision.systemImages))
         programs = Self.files(revision.kubernetesImages + revision.agentImages)
         isMixed = revision.architectures.count > 1

@@ -141,7 +141,8 @@ public struct ContentChecker: Sendable {
     private static func finding(
         missing images: [String], from target: ClusterRevision, of cluster: EdgeCluster
     ) -> Finding {
-        let names = images.prefix(3).joined(separator: ", ") + (images.count > 3 ? " and \(images.count - 3) more" : "")
+        let names =
+            images.prefix(20).joined(separator: ", ") + (images.count > 20 ? " and \(images.count - 20) more" : "")
         let missing = Set(images)
         let layers = target.layers.filter { !missing.isDisjoint(with: $0.images) }.map(\.name).joined(separator: ", ")
         let push =
@@ -149,7 +150,7 @@ public struct ContentChecker: Sendable {
             + "image, add it to pack.content.excludeImages in the values of its layer (\(layers))"
         return Finding(
             cluster.isAirGapped ? .blocks : .warns, .containerImageMissing,
-            message: "the hub's registry lacks container images: \(names)",
+            message: "the hub's registry lacks container images: \(names); the revision cannot pin their tags",
             remedy: cluster.isAirGapped ? push : "unless the hosts have them or reach their registries, \(push)")
     }
 }

@@ -81,6 +81,41 @@ final class HostContent: Sendable {
         }
     }
 
+    /// Returns the digest at which the newest approved revision of a host's cluster pins a tag; `nil` if the host
+    /// follows that tag.
+    ///
+    /// - Throws: `notFound` if the tag needs a pin and has none, so that containerd turns to the image's own registry.
+    func pin(ofTag tag: String, in repository: Repository, for host: HostIdentity) async throws -> Digest? {
+        guard let edgeHost = try await client.find(EdgeHost.self, namespace: host.namespace, name: host.name),
+            let name = edgeHost.consumerCluster,
+            let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: name)
+        else { return nil }
+        var needsPin = false
+        var digest: String?
+        _ = try await history(of: cluster, for: edgeHost) { revision in
+            let named = revision.layers.flatMap(\.images).first {
+                guard let image = ImageReference($0) else { return false }
+                return image.manifest == .tag(tag) && image.mirror(in: host.namespace) == repository
+            }
+            guard let named else { return false }
+            needsPin = revision.imageDigests != nil
+            guard try await isApproved(revision, of: cluster) else { return false }
+            digest = revision.imageDigests?[named]
+            return true
+        }
+        guard needsPin, digest == nil else { return digest.flatMap { Digest($0) } }
+        throw StatusError(.notFound, "no approved revision of \(name) has a digest for the tag \(tag)")
+    }
+
+    private func isApproved(_ revision: ClusterRevision, of cluster: EdgeCluster) async throws -> Bool {
+        let running = [cluster.currentRevision ?? cluster.latestRevision, cluster.pendingRestore?.firstRevision]
+        if running.contains(revision.name) { return true }
+        // The first revision has no update, and that of the latest may not exist yet.
+        guard let update = try await client.find(ClusterUpdate.self, namespace: cluster.namespace, name: revision.name)
+        else { return revision.name != cluster.latestRevision }
+        return (update.isApproved || update.startedAt != nil) && ![.aborted, .superseded].contains(update.phase)
+    }
+
     /// The repositories of a project share their blobs, so a digest has to be that of a segment.
     private func isPatch(_ requested: Image) async throws -> Bool {
         guard case .digest(let digest) = requested.reference else { return true }
@@ -98,7 +133,8 @@ final class HostContent: Sendable {
     private func history(
         of cluster: EdgeCluster, for host: EdgeHost, contains matches: (ClusterRevision) async throws -> Bool
     ) async throws -> Bool {
-        var names = ([cluster.latestRevision, cluster.currentRevision].compactMap(\.self) + cluster.openUpdates)[...]
+        let newest = [cluster.latestRevision, cluster.currentRevision].compactMap(\.self) + cluster.openUpdates
+        var names = newest.sorted { ObjectName.order(ofRevision: $0) > ObjectName.order(ofRevision: $1) }[...]
         // No update leads to the revision of a snapshot.
         names += [host.restoreRequest?.target?.revision, cluster.pendingRestore?.firstRevision].compactMap(\.self)
         var seen: Set<String> = []
@@ -118,7 +154,7 @@ final class HostContent: Sendable {
 
     private func images(of revision: ClusterRevision, contain requested: Image) async throws -> Bool {
         let servesAll = requested.repository == .content(of: revision.namespace)
-        let images = revision.layers.flatMap(\.images).compactMap { name -> Image? in
+        let images = revision.containerImages.compactMap { name -> Image? in
             guard let image = ImageReference(name), let repository = image.mirror(in: revision.namespace),
                 servesAll || repository == requested.repository
             else { return nil }

@@ -40,6 +40,10 @@ public struct HubRegistryHandler: RequestHandler {
         self.authorizer = authorizer
         collector = BlobCollector(registry: registry, client: client, imageRetention: imageRetention)
         distribution.policy = policy
+        distribution.pin = { tag, repository, user in
+            guard let host = HostIdentity(user), AttachmentTag(tag) == nil else { return nil }
+            return try await authorizer.hosts.pin(ofTag: tag, in: repository, for: host)
+        }
         self.bandwidth = bandwidth
         self.client = client
     }

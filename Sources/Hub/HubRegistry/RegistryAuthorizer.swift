@@ -12,7 +12,7 @@ import ResourceClient
 struct RegistryAuthorizer: Sendable {
     private let client: any ResourceClient
     private let authorizer: any Authorizer
-    private let hosts: HostContent
+    let hosts: HostContent
 
     init(registry: Registry, client: any ResourceClient, authorizer: any Authorizer) {
         self.client = client

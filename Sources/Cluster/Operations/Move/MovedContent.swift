@@ -21,7 +21,6 @@ struct MovedContent: Equatable {
     init(_ objects: MovedObjects) {
         let revisions = objects.revisions
         let files: [String] = revisions.flatMap { $0.imageFiles }
-        let layers: [RevisionLayer] = revisions.flatMap { $0.layers }
         let blobs: [BlobReference] = revisions.flatMap { $0.layerContents } + objects.packs.flatMap { $0.blobs }
         // A host may report any digest, but only the hub calls a snapshot in its registry stored.
         let archives: [String] = objects.snapshots.filter { $0.isRestorable && $0.bucket == nil }.compactMap {
@@ -32,7 +31,7 @@ struct MovedContent: Equatable {
         digests = Set(blobs.map { $0.digest }).union(archives + pins)
         // A profile may name an image file by its tag alone.
         let tags = files.map { file in String(file.prefix { $0 != "@" }) }
-        images = Set(tags).union(layers.flatMap { $0.images })
+        images = Set(tags).union(revisions.flatMap { $0.containerImages })
     }
 
     /// Compares the registries, and changes nothing.

@@ -62,6 +62,7 @@ struct RevisionRendering {
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
         objects.complete(&rendered, readers: macros.evaluator.readers)
         completeProbes(of: &rendered)
+        checkNamespaces(of: rendered)
         checkKubeProxy(of: distribution, in: rendered)
         let addresses = AddressPlan(of: input, rendered, distribution)
         ownProblems.append(contentsOf: addresses.problems)
@@ -70,12 +71,41 @@ struct RevisionRendering {
         ownProblems.append(contentsOf: security.problems)
         warnings += security.warnings
         content.layers = security.layers
+        pinContainerImages(of: &content)
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
         }
         var resolved = ResolvedRevision(spec: content.spec, warnings: warnings + objects.warnings + unread)
         resolved.layerSecrets = objects.layerSecrets
         return resolved
+    }
+
+    private mutating func checkNamespaces(of rendered: [RevisionLayer]) {
+        let reserved = Namespace.key(name: ObjectName.reservedNamespace)
+        for (index, layer) in rendered.enumerated() {
+            guard let object = layer.manifests.first(where: { $0.namespace == reserved.name || $0.key == reserved })
+            else { continue }
+            report(
+                .invalidValue, index, path: "metadata.namespace", value: .string(reserved.name),
+                "is reserved for Corbel: use another namespace for the \(object.kind) \(object.name)")
+        }
+    }
+
+    private mutating func pinContainerImages(of content: inout ClusterRevision) {
+        let tags = ImagePins.tags(in: content.layers)
+        let isOn = content.kubernetesValues[path: ImagePins.valuePath]?.boolValue ?? ImagePins.isDefault(for: input)
+        guard input.hasRegistry, isOn, !tags.isEmpty, problems.isEmpty else { return }
+        guard case .text(let text)? = input.results[.containerImageDigests(tags)],
+            let digests = (try? JSONValue(parsing: text))?.stringMap
+        else { return ownRequests.append(.containerImageDigests(tags)) }
+        content.imageDigests = digests
+        content.layers = content.layers.map { layer in
+            let own = digests.filter { layer.images.contains($0.key) }
+            guard !own.isEmpty, !layer.manifests.isEmpty else { return layer }
+            var pinned = layer
+            pinned.manifests = layer.manifests.map { ImagePins.applying(own, to: $0) }
+            return pinned
+        }
     }
 
     /// Gives storage systems their default probes, and warns about users' probes that do not fit the layers' CRDs.

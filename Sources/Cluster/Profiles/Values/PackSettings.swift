@@ -80,7 +80,10 @@ struct PackSettings {
             let isSensitive = !value.paths(where: \.hasPlaceholder).isEmpty
             return isSensitive ? .forbidden("pack.\(key)", "must not contain a sensitive variable") : nil
         }
-        return typeErrors + imageErrors
+        guard let pin = json["content", "pinImages"], !pin.isNull, pin.boolValue == nil else {
+            return typeErrors + imageErrors
+        }
+        return typeErrors + imageErrors + [.invalid("pack.content.pinImages", pin, "must be true or false")]
     }
 
     func releaseName(of chart: String, in pack: String) -> String {

@@ -23,6 +23,7 @@ struct UnreadValues {
             readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
             readers += [["options", "agent", "uri"], ["options", "agent", "arm64Uri"]] + ProviderCredentials.paths
         case .k8s:
+            readers.append(ImagePins.valuePath)
             let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [
                 ["stages"], ["options", "kubernetes", "uri"], ["options", "kubernetes", "arm64Uri"],

@@ -7,9 +7,11 @@ struct LayerComparison {
     private let context: ImpactContext
     private let values: ValueDiff
     private let objects: ObjectComparison
+    private let imageDigests: (old: [String: String], new: [String: String])
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
         context = ImpactContext(from: old, to: new)
+        imageDigests = (old.imageDigests ?? [:], new.imageDigests ?? [:])
         values = ValueDiff(changedSecrets: VariableDiff.changedSecrets(from: old, to: new))
         objects = ObjectComparison(oldRevision: old, newRevision: new, values: values)
     }
@@ -64,7 +66,10 @@ struct LayerComparison {
     }
 
     private func settingChanges(_ old: RevisionLayer, _ new: RevisionLayer) -> [Change] {
-        var changes: [Change] = []
+        let moved = new.images.filter { old.images.contains($0) && imageDigests.old[$0] != imageDigests.new[$0] }
+        var changes = moved.map {
+            Change("image \($0)", from: imageDigests.old[$0], to: imageDigests.new[$0], FixedRule.imageDigest)
+        }
         if old.readyToProceed != new.readyToProceed {
             changes.append(
                 Change(

@@ -62,6 +62,8 @@ enum FixedRule {
         "volume-snapshots", .noOp, "a policy for VolumeSnapshots: those that a removed policy has taken stay")
     static let installPriority = ImpactRule(
         "install-priority", .noOp, "the installation order: it takes effect when layers are next applied")
+    static let imageDigest = ImpactRule(
+        "image-digest", .workloadRollout, "the image that hosts get from the hub when they next pull this tag")
     static let resources = ImpactRule("resources", .noOp, "what a pack needs at least: only plans check it")
     static let valuesText = ImpactRule("values-text", .noOp, "comments or notation: the values are the same")
 

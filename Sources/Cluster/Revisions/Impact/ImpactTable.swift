@@ -39,6 +39,7 @@ enum ImpactTable {
     }
 
     static func rule(forKubernetesValue path: ValuePath, of distribution: Distribution) -> ImpactRule {
+        if path.dotted == "pack.content.pinImages" { return FixedRule.imageDigest }
         if covers("metricsServer", path) { return metricsServer }
         if ["podSecurity", "podSecurity.enforce"].contains(path.dotted) { return podSecurity }
         let uses = Distributions.named(distribution.rawValue)?.valueUses ?? []

@@ -18,11 +18,13 @@ public enum ResolutionRequest: Sendable, Hashable {
     case kubernetesImageDigest(reference: String)
     /// The same for an agent image.
     case agentImageDigest(reference: String)
+    /// Yields the text of a JSON object with the digest of each of these container images that the hub has.
+    case containerImageDigests([String])
 
     /// Whether the result may change, because a tag can be moved.
     public var resolvesTag: Bool {
         switch self {
-        case .systemImageDigest, .kubernetesImageDigest, .agentImageDigest: true
+        case .systemImageDigest, .kubernetesImageDigest, .agentImageDigest, .containerImageDigests: true
         case .chart, .missedLookups, .certificate, .manifest: false
         }
     }

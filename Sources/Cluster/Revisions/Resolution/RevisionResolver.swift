@@ -48,6 +48,8 @@ public struct ResolutionInput: Sendable, Hashable {
     public var newestKubernetes: SemanticVersion?
     /// Whether any revision of the cluster is from before Corbel had a default Pod Security level.
     public var predatesPodSecurity: Bool
+    /// Whether the caller can look up the digests of container images, which only the hub can.
+    public var hasRegistry = false
     /// The results of the requests of earlier attempts.
     public var results: [ResolutionRequest: ResolutionResult] = [:]
     /// The hub's key for the fingerprints that identify secret values in a revision.

@@ -1,7 +1,7 @@
 public import APIServer
 public import ContentStore
 public import CorbelAPI
-import OCI
+public import OCI
 
 /// The OCI distribution API, version 1.1, below `/v2/`.
 public struct RegistryHandler: RequestHandler {
@@ -18,6 +18,8 @@ public struct RegistryHandler: RequestHandler {
     let authorize: Authorization
     /// Without a policy, whoever is authorized may push and delete anything.
     public var policy: (any RegistryPolicy)?
+    /// Returns the manifest that a user gets for a tag, wherever the tag points now; `nil` to follow the tag.
+    public var pin: @Sendable (_ tag: String, Repository, UserInfo) async throws -> Digest? = { _, _, _ in nil }
 
     /// Creates a handler that serves the blobs, manifests and tags of `source`, and refuses everything else.
     public init(source: any ContentSource, authorize: @escaping Authorization) {
@@ -69,6 +71,9 @@ public struct RegistryHandler: RequestHandler {
                 _ = try? await registry.retain(digest, in: repository)
             }
             return try await blob(digest, in: repository, request)
+        case .manifest(.tag(let tag), let repository) where isRead:
+            let digest = try await pin(tag, repository, request.user)
+            return try await manifest(digest.map(ManifestReference.digest) ?? .tag(tag), in: repository)
         case .manifest(let reference, let repository) where isRead: return try await manifest(reference, in: repository)
         case .tags(let repository): return try await tags(in: repository, request)
         default: break

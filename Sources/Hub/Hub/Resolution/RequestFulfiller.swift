@@ -94,6 +94,7 @@ struct RequestFulfiller: Sendable {
                 return try await digest(of: reference, .systemImage, in: project)
             case .kubernetesImageDigest(let reference):
                 return try await digest(of: reference, .kubernetesImage, in: project)
+            case .containerImageDigests(let names): return try await digests(of: names, in: project)
             case .agentImageDigest(let reference): return try await digest(of: reference, .agentImage, in: project)
             }
         } catch let error as StatusError where [.notFound, .requestEntityTooLarge].contains(error.reason) {
@@ -165,6 +166,15 @@ struct RequestFulfiller: Sendable {
             if error.isTransient { throw StatusError(.serviceUnavailable, message) }
             return .failure(message)
         }
+    }
+
+    private func digests(of names: [String], in project: String) async throws -> EncodedResult {
+        var digests: [String: String] = [:]
+        for name in names {
+            guard let image = ImageReference(name), let repository = image.mirror(in: project) else { continue }
+            digests[name] = try await registry.manifest(image.manifest, in: repository)?.digest.description
+        }
+        return .text(JSONValue(digests).encoded)
     }
 
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {

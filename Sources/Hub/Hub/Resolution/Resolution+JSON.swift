@@ -41,6 +41,7 @@ extension ResolutionInput {
             packs: json.list("packs").map { Pack(json: $0) }, secrets: json.list("secrets").map { Secret(json: $0) },
             running: json["running"].map { ClusterRevision(json: $0) },
             newestKubernetes: SemanticVersion(json.text("newestKubernetes")))
+        hasRegistry = true
         predatesPodSecurity = json["predatesPodSecurity"] == true
         renewalsDueBy = Timestamp(rfc3339: json.text("renewalsDueBy"))
         fingerprintKey = Base64.decode(json.text("fingerprintKey")) ?? []
@@ -88,6 +89,7 @@ extension ResolutionRequest {
             ["systemImage": .string(reference), "source": source?.json ?? [:]]
         case .kubernetesImageDigest(let reference): ["kubernetesImage": .string(reference)]
         case .agentImageDigest(let reference): ["agentImage": .string(reference)]
+        case .containerImageDigests(let names): ["containerImages": JSONValue(names)]
         case .certificate(let text): ["certificate": .string(text)]
         case .chart(let chart): chart.json
         case .missedLookups(let chart): ["missedLookups": chart.json]
@@ -103,6 +105,8 @@ extension ResolutionRequest {
             self = .kubernetesImageDigest(reference: reference)
         } else if let reference = json["agentImage"]?.stringValue {
             self = .agentImageDigest(reference: reference)
+        } else if let names = json["containerImages"]?.stringList {
+            self = .containerImageDigests(names)
         } else if let text = json["certificate"]?.stringValue {
             self = .certificate(text)
         } else if let chart = json["missedLookups"] {

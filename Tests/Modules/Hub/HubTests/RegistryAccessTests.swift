@@ -71,7 +71,7 @@ struct RegistryAccessTests {
 
     /// Creates the revision `r<number>`, which has the image of the same number. `r2` also has a layer with content
     /// and a container image.
-    private func createRevision(_ number: Int, of cluster: String) async throws {
+    private func createRevision(_ number: Int, of cluster: String, pins: [String: String]? = nil) async throws {
         var revision = ClusterRevision(namespace: "default", name: "r\(number)")
         revision.spec = [
             "clusterName": .string(cluster), "epoch": 1, "sequence": JSONValue(number), "distribution": "kubeadm",
@@ -80,7 +80,8 @@ struct RegistryAccessTests {
         ]
         var layer = RevisionLayer(profile: "apps", name: "web", type: .addon)
         (layer.content, layer.images) = (BlobReference(digest: Self.digest(10), size: 1), ["quay.io/web:1"])
-        if number == 2 { revision.layers = [layer] }
+        if number == 2 || pins != nil { revision.layers = [layer] }
+        revision.imageDigests = pins
         _ = try await client.create(revision, by: "test")
     }
 
@@ -116,6 +117,24 @@ struct RegistryAccessTests {
         host = try await client.create(host, by: "test")
         let worker = HostIdentity(namespace: "default", name: "worker").user(uid: host.uid)
         #expect(await [status(ofImage: 10, till), status(ofImage: 10, worker)] == [200, 403])
+    }
+
+    @Test("A host gets for a tag what its cluster has approved, and nothing that came later", arguments: [true, false])
+    func hostGetsPinnedImage(wasStored: Bool) async throws {
+        let till = try await createShop()
+        let approved = String(try await pushImage(tag: "1", layer: 21)[1].suffix(71))
+        let moved = String(try await pushImage(tag: "1", layer: 22)[1].suffix(71))
+        try await createRevision(8, of: "shop", pins: wasStored ? ["quay.io/web:1": approved] : [:])
+        try await createRevision(9, of: "shop", pins: ["quay.io/web:1": moved])
+        try await createUpdate(to: "r9", from: "r8", till: "r8")
+        let revisions: JSONValue = ["status": ["currentRevision": "r8", "latestRevision": "r9"]]
+        let key = EdgeCluster.key(namespace: "default", name: "shop")
+        _ = try await client.patch(key, .merge, revisions, subresource: .status, WriteOptions(fieldManager: "test"))
+        #expect(await status("GET", "default/quay.io/web/manifests/1", till) == (wasStored ? 200 : 404))
+        let repository = try #require(Repository("default/quay.io/web"))
+        let pin = try? await HostContent(registry: registry, client: client)
+            .pin(ofTag: "1", in: repository, for: HostIdentity(namespace: "default", name: "till"))
+        #expect(pin?.description == (wasStored ? approved : nil))
     }
 
     @Test("The hub computes a patch for a host that may have its result, and serves nothing else in its repository")
