@@ -171,7 +171,7 @@ scan: install-scan $(if $(IMAGE),,install-scenarios debug-programs) ## scans an 
 # A mutated object may name any address, so the hub gets a network of its own.
 OFFLINE := unshare --map-root-user --net --mount sh -ec 'ip link set lo up; exec "$$@"' sh
 
-fuzz: fuzz-parsers fuzz-hub ## the parsers, a running hub, and the ports of a running agent
+fuzz: fuzz-parsers fuzz-hub fuzz-cli ## the parsers and clients, a running hub, the CLI, and a running agent
 	$(MAKE) e2e SCENARIO=fuzz-agent
 
 fuzz-parsers: install-test ## each parser under libFuzzer, FOR=300 seconds; ONLY=NAMES selects parsers
@@ -180,6 +180,9 @@ fuzz-parsers: install-test ## each parser under libFuzzer, FOR=300 seconds; ONLY
 
 fuzz-hub: install-test debug-corbel ## REQUESTS=100000 mutated requests to a hub; SEED=N repeats a run
 	$(OFFLINE) $(PYTEST) --capture=no Tests/System/fuzz/test_hub_api.py
+
+fuzz-cli: install-test debug-corbel ## the CLI's commands against a hostile hub; SEED=N repeats a run
+	$(OFFLINE) $(PYTEST) --capture=no Tests/System/fuzz/test_cli.py
 
 fuzz-short: install-test debug-corbel
 	REQUESTS=1000 SEED=1 $(OFFLINE) $(PYTEST) --verbose Tests/System/fuzz

@@ -485,7 +485,11 @@ let package = Package(
 
         support(
             "Fuzz/FuzzTargets",
-            ["CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig"]),
+            [
+                "CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig", "ContentStore",
+                "Etcd", "HubSync", "Identity", "KubeClient", "Providers", "Registry", "RegistryClient",
+                "ResourceClient", logging,
+            ]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
         tests("Architecture/ArchitectureTests", ["CorbelAPI"]),
         tests("Modules/Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),

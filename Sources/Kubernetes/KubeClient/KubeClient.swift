@@ -84,9 +84,13 @@ public struct KubeClient: ResourceClient {
             item["kind"] = .string(definition.kind)
             return Unstructured(json: item)
         }
+        let next = list["metadata", "continue"]?.stringValue ?? ""
+        guard next.isEmpty || next != options.continueToken else {
+            throw StatusError(.internalError, "the server repeats a page of \(definition.plural)")
+        }
         return ResourceList(
             items: items, resourceVersion: list["metadata", "resourceVersion"]?.stringValue ?? "",
-            continueToken: list["metadata", "continue"]?.stringValue ?? "")
+            continueToken: next)
     }
 
     public func watch(
@@ -249,7 +253,8 @@ extension KubeClient {
         }
         do {
             return try JSONValue(
-                parsing: response.body, limits: JSONLimits(bytes: responseLimit, values: responseLimit / 4))
+                parsing: response.body,
+                limits: JSONLimits(bytes: responseLimit, values: JSONLimits().values + response.body.count / 16))
         } catch {
             throw StatusError(.internalError, "the response from \(request.url) is not JSON: \(error)")
         }

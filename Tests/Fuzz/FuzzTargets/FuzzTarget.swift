@@ -13,11 +13,11 @@ public struct FuzzTarget: Sendable, CustomStringConvertible {
     public let name: String
     /// Returns valid inputs, from which mutation starts.
     public let samples: @Sendable () throws -> [[UInt8]]
-    public let parse: @Sendable ([UInt8]) throws -> Void
+    public let parse: @Sendable ([UInt8]) async throws -> Void
 
     public var description: String { name }
 
-    public static let all = [json, yaml, protobuf, patches, values, macros, oci, userData, credentials]
+    public static let all = [json, yaml, protobuf, patches, values, macros, oci, userData, credentials] + clients
 
     private static func text(
         _ name: String, _ samples: String..., parse: @escaping @Sendable (String) throws -> Void

@@ -5,16 +5,16 @@ import Testing
 @Suite("A short, fixed run of the parsers' fuzzers")
 struct ParserTests {
     @Test("No mutation of a valid input makes a parser trap", arguments: FuzzTarget.all)
-    func survivesMutations(target: FuzzTarget) throws {
+    func survivesMutations(target: FuzzTarget) async throws {
         let pieces = ["", "-", "0", "9223372036854775807", "[", "{", "\"", "\\", "\n", "\0", "\u{301}", "\u{10FFFF}"]
         var random = SeededGenerator(seed: 1)
         for sample in try target.samples() {
-            try target.parse(sample)
+            try await target.parse(sample)
             for _ in 0..<300 {
                 let piece = try #require(pieces.randomElement(using: &random))
                 let start = Int.random(in: sample.indices, using: &random)
                 let rest = sample.dropFirst(start + Int.random(in: 0...3, using: &random))
-                try? target.parse(Array(sample[..<start]) + Array(piece.utf8) + Array(rest))
+                try? await target.parse(Array(sample[..<start]) + Array(piece.utf8) + Array(rest))
             }
         }
     }

@@ -1,5 +1,6 @@
 // ParserFuzzer              lists the parsers
 // ParserFuzzer NAME DIR …   writes the parser's samples to DIR, and runs libFuzzer with DIR and the other arguments
+import Dispatch
 import FoundationEssentials
 import FuzzTargets
 
@@ -16,7 +17,13 @@ enum Selected {
 /// libFuzzer's library refers to this name, although its own `main` is not used.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func parse(_ bytes: UnsafePointer<UInt8>, _ length: Int) -> Int32 {
-    try? Selected.target?.parse(Array(UnsafeBufferPointer(start: bytes, count: length)))
+    let input = Array(UnsafeBufferPointer(start: bytes, count: length))
+    let end = DispatchSemaphore(value: 0)
+    Task.detached {
+        try? await Selected.target?.parse(input)
+        end.signal()
+    }
+    end.wait()
     return 0
 }
 

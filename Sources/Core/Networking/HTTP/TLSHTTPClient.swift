@@ -91,10 +91,17 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         }
     }
 
+    /// The bytes per second below which a response fails once its timeout has passed. A server could otherwise hold a
+    /// request forever with one byte at a time.
+    private static let lowestRate = 128
+
     public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
         let response = try await execute(request, idleTimeout: request.timeout)
+        let start = ContinuousClock.now
         var body: [UInt8] = []
         for try await chunk in response.body {
+            guard start.duration(to: .now) <= request.timeout + .seconds((body.count + chunk.count) / Self.lowestRate)
+            else { throw Self.failure(.timeout, "\(request.url) responds too slowly", .timedOut) }
             guard chunk.count <= limit - body.count else {
                 throw StatusError(.requestEntityTooLarge, "the response from \(request.url) is too long")
             }

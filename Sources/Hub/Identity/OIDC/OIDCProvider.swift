@@ -162,7 +162,7 @@ public final class OIDCProvider: Sendable {
     }
 
     /// Fetches the discovery document, and the keys at its `jwks_uri` (OpenID Connect Discovery 1.0, section 4).
-    private func fetchKeys() async throws -> (JSONValue, JSONWebKeySet) {
+    func fetchKeys() async throws -> (JSONValue, JSONWebKeySet) {
         let issuer = configuration.issuer
         let metadata = try await document(
             at: (issuer.hasSuffix("/") ? String(issuer.dropLast()) : issuer) + "/.well-known/openid-configuration")

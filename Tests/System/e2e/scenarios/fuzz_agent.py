@@ -1,14 +1,17 @@
-"""The agent's ports get hostile requests and random bytes, and systemd restarts an agent that hangs."""
+"""The agent's ports get hostile requests and random bytes, its hub turns hostile, and systemd ends a hang."""
 
+import re
 import socket
 import ssl
 from contextlib import suppress
 from random import Random
 
 from corbel_dev.lab.host import Host
+from corbel_dev.lab.network import HUB_ADDRESS
 
 from ...fuzz import pages
 from ...fuzz.client import Client
+from ...fuzz.proxy import Proxy
 from ...support.seed import SEED
 from .. import checks
 from ..scenario import Scenario
@@ -43,6 +46,24 @@ def run(test: Scenario):
     test.check("it has stayed below 500 MB", peak < 500, f"{peak} MB")
     expect_watchdog(test, host)
     checks.expect_web(test, [host])
+    attack_as_hub(test, host, random)
+
+
+def attack_as_hub(test: Scenario, host: Host, random: Random):
+    """A hub may ruin the cluster, so this comes last. The agent reads everything again after each start."""
+    hub = test.lab.hub
+    hub.stop()
+    hub.port += 1
+    hub.start()
+    identity = host.path("/var/lib/corbel/identity/host.pem")
+    proxy = Proxy((HUB_ADDRESS, hub.port - 1), (HUB_ADDRESS, hub.port), hub.data / "pki", identity, random)
+    with proxy.running():
+        for _ in range(15):
+            host.run("systemctl", "restart", "corbel-agent")
+            wanted = proxy.responses + 12
+            test.expect("the agent keeps calling a hostile hub", lambda: (proxy.responses >= wanted, proxy.responses))
+    traps = re.findall(r".*(?:Fatal error|\*\*\* Signal|status=\d+/(?:ILL|SEGV|TRAP)).*", host.run("journalctl", "-b"))
+    test.check("it has not crashed", not traps, traps or "")
 
 
 def tls() -> ssl.SSLContext:

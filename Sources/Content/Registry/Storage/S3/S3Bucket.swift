@@ -7,6 +7,9 @@ struct S3Bucket: Sendable {
     /// Copying a part or completing an object may take long.
     private static let timeout = Duration.seconds(300)
 
+    /// The most pages of one list, with a thousand objects each.
+    private static let pageLimit = 2000
+
     let location: S3Location
     let credentials: AWSCredentials
     let http: any HTTPClient
@@ -16,7 +19,7 @@ struct S3Bucket: Sendable {
     func list(_ prefix: String, onlyFirst: Bool = false) async throws -> [StoredFile] {
         var files: [StoredFile] = []
         var query = ["list-type": "2", "prefix": location.prefix + prefix, "max-keys": onlyFirst ? "1" : "1000"]
-        while true {
+        for _ in 0..<Self.pageLimit where files.count <= Self.pageLimit * 1000 {
             let page = try await send("GET", nil, query: query)
             files += page.elements("Contents").compactMap(file(listedAs:))
             guard !onlyFirst, page.elements("IsTruncated") == ["true"],
@@ -24,11 +27,12 @@ struct S3Bucket: Sendable {
             else { return files.sorted { $0.key < $1.key } }
             query["continuation-token"] = String(token).replacing("&amp;", with: "&")
         }
+        throw StatusError(.serviceUnavailable, "the list of the bucket \(location.bucket) does not end")
     }
 
     private func file(listedAs entry: Substring) -> StoredFile? {
         guard let key = entry.elements("Key").first, key.last != "/",
-            let size = entry.elements("Size").first.flatMap({ Int64($0) }),
+            let size = entry.elements("Size").first.flatMap({ Int64($0) }), (0...1 << 50).contains(size),
             let modified = entry.elements("LastModified").first.flatMap({ Timestamp(rfc3339: String($0)) })
         else { return nil }
         return StoredFile(key: String(key.dropFirst(location.prefix.count)), size: size, modified: modified)
