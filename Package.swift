@@ -315,6 +315,8 @@ let package = Package(
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
                 .embedInCode("Assets/corbel-hub.service"), .embedInCode("Assets/corbel-hub-store.service"),
+                .embedInCode("Assets/corbel-mirror.service"), .embedInCode("Assets/corbel-mirror.socket"),
+                .embedInCode("Assets/erase-data"),
                 .embedInCode("Assets/corbel-images.service"), .embedInCode("Assets/corbel-stage-boot.service"),
                 .embedInCode("Assets/corbel-stage-fs.service"), .embedInCode("Assets/corbel-stage-network.service"),
                 .embedInCode("Assets/dhcp.network"), .embedInCode("Assets/emergency.conf"),

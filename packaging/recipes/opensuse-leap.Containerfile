@@ -9,6 +9,6 @@ RUN zypper --non-interactive install --no-recommends \
         thin-provisioning-tools xfsprogs gawk kernel-default-devel gcc make \
         kernel-firmware-bnx2 kernel-firmware-network kernel-firmware-qlogic kernel-firmware-realtek \
         $([ "$(uname -m)" != x86_64 ] || echo ucode-amd ucode-intel) efibootmgr \
-        kernel-default dracut openssh-server qrencode sudo tar timezone zstd \
+        kernel-default dracut openssh-server qrencode sudo tar timezone tpm2.0-tools zstd \
     && zypper clean --all \
     && systemctl enable sshd

@@ -14,6 +14,8 @@ public import SiteServices
 public struct ContentServers: Sendable {
     /// The port for containerd, on loopback. The OS image names it in `hosts.toml`.
     static let mirrorPort = 7445
+    /// Where `corbel-mirror.socket` forwards that port to. An OS image of 0.1.0 has no such unit.
+    private static let mirrorDirectory = "/run/corbel-mirror"
 
     let address: String
     let registration: HostRegistrationRecord
@@ -42,7 +44,13 @@ public struct ContentServers: Sendable {
 
     /// Serves containerd until it is cancelled.
     public func serveMirror() async throws {
-        try await serve(.plaintext(host: "127.0.0.1", port: Self.mirrorPort), content(for: .containerRuntime))
+        var configuration = HTTPServer.Configuration.plaintext(host: "127.0.0.1", port: Self.mirrorPort)
+        if try await effects.files.exists(Self.mirrorDirectory) {
+            let path = "\(Self.mirrorDirectory)/agent.sock"
+            try await effects.files.remove(path)
+            configuration.socketPath = path
+        }
+        try await serve(configuration, content(for: .containerRuntime))
     }
 
     /// Serves the site whenever this is a control-plane host, until it is cancelled.

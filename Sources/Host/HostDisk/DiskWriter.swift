@@ -43,9 +43,9 @@ public struct DiskWriter: Sendable {
     ) async throws {
         let bootArea = try bootArea().setting(kernelArguments: kernelArguments, isMirrored: isMirrored)
         progress("preparing the disk")
-        // GRUB must not find an earlier OS image in slot B.
+        // GRUB must not find an earlier OS image in slot B, nor the first boot a mark for erasure.
         let slotB = [layout.slotB.upperBound - DiskLayout.mebibyte, layout.slotB.lowerBound]
-        try await Self.erase(path, size: layout.diskSize, alsoAt: slotB, devices: devices)
+        try await Self.erase(path, size: layout.diskSize, alsoAt: slotB + [layout.data.lowerBound], devices: devices)
         try await makeDataPartition(content.dataFiles(userData: userData), scratch: scratch)
         try await Self.withDevice(path, of: devices) { device in
             let rest = Array(bootArea.bytes.dropFirst(DiskLayout.sectorSize))

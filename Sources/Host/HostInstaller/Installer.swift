@@ -161,6 +161,10 @@ public struct Installer: Sendable {
         guard try await files.exists("/dev/tpmrm0") else {
             throw Refusal(description: "install.encrypted_partitions needs a TPM 2.0. Turn it on in the firmware.")
         }
+        for program in ["cryptsetup", "systemd-cryptenroll", "tpm2_dictionarylockout"]
+        where (try? await commands.run(Command(program, ["--version"]))) == nil {
+            throw Refusal(description: "install.encrypted_partitions needs \(program) in the installer's OS image.")
+        }
     }
 
     // MARK: Writing

@@ -23,6 +23,8 @@ enum SystemFiles {
         SystemFile("/usr/lib/corbel/start-system", PackageResources.start_system, mode: 0o755),
         SystemFile("/usr/lib/corbel/start-slot", PackageResources.initrd_sh + PackageResources.start_slot, mode: 0o755),
         SystemFile("/usr/lib/corbel/boot-loader", PackageResources.boot_loader, mode: 0o755),
+        SystemFile("/usr/lib/corbel/encrypted-data", PackageResources.encrypted_data, mode: 0o755),
+        SystemFile("/usr/lib/corbel/erase-data", PackageResources.erase_data, mode: 0o755),
         SystemFile("/usr/lib/corbel/mirror", PackageResources.mirror, mode: 0o755),
         SystemFile("/usr/lib/systemd/system/corbel-boot-loader.service", PackageResources.corbel_boot_loader_service),
         SystemFile("/usr/lib/corbel/stages", PackageResources.stages, mode: 0o755),
@@ -32,6 +34,8 @@ enum SystemFiles {
         SystemFile("/usr/lib/corbel/kubernetes-image", PackageResources.kubernetes_image, mode: 0o755),
         SystemFile("/usr/lib/corbel/import-images", PackageResources.import_images, mode: 0o755),
         SystemFile("/usr/lib/systemd/system/corbel-agent.service", PackageResources.corbel_agent_service),
+        SystemFile("/usr/lib/systemd/system/corbel-mirror.service", PackageResources.corbel_mirror_service),
+        SystemFile("/usr/lib/systemd/system/corbel-mirror.socket", PackageResources.corbel_mirror_socket),
         SystemFile("/usr/lib/systemd/system/corbel-images.service", PackageResources.corbel_images_service),
         SystemFile("/usr/lib/systemd/system/corbel-stage-fs.service", PackageResources.corbel_stage_fs_service),
         SystemFile(
@@ -85,7 +89,7 @@ enum SystemFiles {
 
     /// The units that every system starts.
     static let enabledUnits = [
-        "corbel-agent.service", "systemd-networkd.service", "systemd-resolved.service",
+        "corbel-agent.service", "corbel-mirror.socket", "systemd-networkd.service", "systemd-resolved.service",
     ]
 
     /// The units that a system starts if it has containerd.

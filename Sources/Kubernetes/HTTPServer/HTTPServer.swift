@@ -29,6 +29,8 @@ public struct HTTPServer: Service {
         public var host: String
         /// The port to listen on. 0 lets the system choose; `onListening` reports its choice.
         public var port: Int
+        /// The Unix socket to listen on in place of `host` and `port`.
+        public var socketPath: String?
         /// The server's certificate and its private key, PEM.
         public var certificate: [UInt8]
         public var privateKey: [UInt8]
@@ -123,7 +125,9 @@ public struct HTTPServer: Service {
         let connections = ConnectionGroups()
         let server = connections.handling(childChannel).server(
             configuration: ServerConfiguration(
-                address: .hostname(configuration.host, port: configuration.port), backlog: Self.backlog,
+                address: configuration.socketPath.map { .unixDomainSocket(path: $0) }
+                    ?? .hostname(configuration.host, port: configuration.port),
+                backlog: Self.backlog,
                 reuseAddress: true,
                 availableConnectionsDelegate: ConnectionLimit(configuration.connectionLimit, logger: logger)),
             onServerRunning: { channel in

@@ -92,12 +92,6 @@ public struct InstallOptions: Sendable, Hashable {
 
     /// Throws the `StatusError` `invalid` for an option that would have no effect with this kind of boot loader.
     public func check(hasSecureBoot: Bool) throws {
-        if encryptsData, !hasSecureBoot {
-            throw StatusError(
-                .invalid,
-                "install.encrypted_partitions: needs Secure Boot, or the TPM would give its key to any system: "
-                    + "make the installer or the disk with --secure-boot-keys")
-        }
         if hasSecureBoot, !kernelArguments.isEmpty {
             throw StatusError(
                 .invalid,

@@ -10,8 +10,12 @@ public import PKI
 ///     PATH/installed      the record of ``InstalledFiles``
 public struct AgentInstaller: Sendable {
     private static let data = "/var/lib/corbel"
-    private static let units = ["corbel-boot.service", "corbel-images.service", "corbel-agent.service"]
-    private static let unusedScripts = ["init", "start-system", "persistent-paths", "restart-if-stuck"].map {
+    private static let units = [
+        "corbel-boot.service", "corbel-images.service", "corbel-mirror.socket", "corbel-agent.service",
+    ]
+    private static let unusedScripts = [
+        "init", "start-system", "persistent-paths", "restart-if-stuck", "encrypted-data", "erase-data",
+    ].map {
         "/usr/lib/corbel/\($0)"
     }
     private static let own: [SystemFile] =
@@ -216,6 +220,9 @@ public struct AgentInstaller: Sendable {
             try await systemctl(["restart", "containerd.service"])
             try await systemctl(["start", "corbel-images.service"])
         }
+        // An earlier agent may hold the port.
+        try await systemctl(["stop", "corbel-agent.service"])
+        do { try await systemctl(["start", "corbel-mirror.socket"]) } catch { progress("warning: \(error)") }
         try await systemctl(["restart", "corbel-agent.service"])
     }
 

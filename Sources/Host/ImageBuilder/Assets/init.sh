@@ -66,8 +66,11 @@ grow_partition() {
     fi
 }
 
-if is_signed; then
-    seed=$(partition CORBEL_B)
+/usr/lib/corbel/erase-data finish "$data_device" || { warn "cannot erase $data_device" && sleep 600; exit 1; }
+
+seed=$(partition CORBEL_B)
+is_encrypted() { blkid --probe --match-types crypto_LUKS --match-tag TYPE "$data_device" | grep -q crypto_LUKS; }
+if is_signed || is_encrypted || /usr/lib/corbel/encrypted-data is-new "$seed"; then
     ! /usr/lib/corbel/encrypted-data is-new "$seed" || grow_partition || warn "cannot grow $data_device"
     # The TPM may still release its key, so nothing else may run.
     /usr/lib/corbel/encrypted-data open "$seed" "$data_device" || {
@@ -76,6 +79,8 @@ if is_signed; then
         exit 1
     }
     [ ! -e /dev/mapper/corbel-data ] || data_device=/dev/mapper/corbel-data
+    # An OS image without cryptsetup ends here, so e2fsck never repairs encrypted data.
+    ! is_encrypted || { warn "this OS image cannot open encrypted data" && sleep 60; exit 1; }
 fi
 
 # Status 1 means that errors were corrected.
@@ -90,6 +95,10 @@ mount -o noatime "$data_device" "$data" || {
     { sleep 600; echo b > /proc/sysrq-trigger; } &
     mount -o ro,noload "$data_device" "$data" || mount -t tmpfs tmpfs "$data" || warn "cannot mount anything at $data"
 }
+
+if [ "$(findmnt --noheadings --output SOURCE "$data")" = /dev/mapper/corbel-data ]; then
+    /usr/lib/corbel/encrypted-data keep-key "$data" "$(partition CORBEL_DATA)" || warn "cannot save the recovery key"
+fi
 
 # Only the agent can end a trial, so the machine restarts if the agent does not run for the validation timeout of its
 # task, which is the last one in the journal, but at least a minute. The agent removes /run/corbel-trial when it commits

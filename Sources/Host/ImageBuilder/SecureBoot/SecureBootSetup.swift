@@ -14,7 +14,6 @@ enum SecureBootSetup {
         let unmet = try await SystemRequirement.unmet(among: SystemRequirement.secureBoot, in: tree)
         guard unmet.isEmpty else { throw SystemRequirement.refusal(for: unmet) }
         for file in initrdScripts { try await tree.write(file) }
-        try await tree.write(script("encrypted-data", PackageResources.encrypted_data))
         try await keys.exportPublicKey(to: tree.vacate(SecureBootKeys.publicKeyPath))
     }
 

@@ -91,7 +91,7 @@ struct InstallerCommand: ParsableCommand {
                 One ISO installs any number of machines, as a CD or written to a USB stick. Keep the ISO private: \
                 until its token expires, anyone who has the ISO can register hosts.
                   corbel installer download --out shop-1.iso
-                  corbel installer download --out shop-1.iso --login ada
+                  corbel installer download --out shop-1.iso --login ada --encrypt
 
                 For the machines of a cluster that is declared already:
 

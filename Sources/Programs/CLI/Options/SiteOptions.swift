@@ -31,6 +31,11 @@ struct SiteOptions: ParsableArguments, Sendable {
     @Option(name: .customLong("nameserver"), help: ArgumentHelp("A DNS server. May be repeated.", valueName: "address"))
     var nameservers: [String] = []
 
+    @Flag(
+        name: .customLong("encrypt"),
+        help: "Encrypt each host's data with its TPM 2.0. Without Secure Boot, that protects only a removed disk.")
+    var encrypts = false
+
     @Option(
         name: .customLong("user-data"),
         help: ArgumentHelp("A cloud-config with further settings, which take precedence.", valueName: "file"),
@@ -64,6 +69,12 @@ struct SiteOptions: ParsableArguments, Sendable {
                     hint: "remove those keys, because this command adds them")
             }
             document = HostUserData.merging(own, over: document)
+        }
+        if encrypts {
+            document["install", "encrypted_partitions"] = ["CORBEL_DATA"]
+            context.progress.event(
+                "without Secure Boot, --encrypt protects a removed disk, but not a stolen machine; "
+                    + "`corbel host recovery-key` opens a host whose TPM has changed")
         }
         if let sshKey {
             let lines = try await context.text(ofFile: sshKey).split(whereSeparator: \.isNewline).map(String.init)

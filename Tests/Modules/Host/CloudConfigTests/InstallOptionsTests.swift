@@ -19,12 +19,12 @@ struct InstallOptionsTests {
         #expect(try load(["reboot": false]).ending == .wait)
     }
 
-    @Test("Encryption needs Secure Boot and room for the bundle, and Secure Boot rules out unsigned arguments")
+    @Test("Encryption needs room for the bundle, and Secure Boot rules out unsigned arguments")
     func secureBoot() throws {
         let encrypted = try HostUserData(["install": ["encrypted_partitions": ["COS_PERSISTENT"]]])
         try encrypted.install.check(hasSecureBoot: true)
         try encrypted.checkRoom(forBundle: 7 << 30)
-        #expect(throws: StatusError.self) { try encrypted.install.check(hasSecureBoot: false) }
+        try encrypted.install.check(hasSecureBoot: false)
         #expect(throws: StatusError.self) { try encrypted.checkRoom(forBundle: 8 << 30) }
         let arguments = try load(["grub_options": ["extra_cmdline": "quiet"]])
         #expect(throws: StatusError.self) { try arguments.check(hasSecureBoot: true) }
