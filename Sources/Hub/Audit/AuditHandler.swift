@@ -3,7 +3,7 @@ public import CorbelAPI
 public import Effects
 
 /// Records every request that changes something or is denied, before its response is sent. The exceptions are a
-/// host's successful update of its own status, and routine requests.
+/// host's successful update of its own status, and routine requests. It also records who reads a host's recovery key.
 ///
 /// It precedes impersonation, so that it sees both the client and the user that the client impersonates.
 public struct AuditHandler: RequestHandler {
@@ -43,7 +43,11 @@ public struct AuditHandler: RequestHandler {
         }
         let response = await next.handle(request)
         if case .document(let document) = response, isRoutine(request, document.status) { return response }
-        await record(request, response, isMutating: isMutating)
+        let revealsKey = !isMutating && Self.mayRevealRecoveryKey(request, response)
+        await record(request, response, isMutating: isMutating || revealsKey)
+        if revealsKey, (try? await log.requireWritable()) == nil {
+            return .failure(StatusError(.serviceUnavailable, "the audit log cannot record who reads a recovery key"))
+        }
         return response
     }
 
@@ -51,6 +55,13 @@ public struct AuditHandler: RequestHandler {
         let response = await next.refuse(request, because: error)
         await record(request, response, isMutating: false)
         return response
+    }
+
+    /// A list or a watch of Secrets has the keys too.
+    private static func mayRevealRecoveryKey(_ request: APIRequest, _ response: APIResponse) -> Bool {
+        guard RequestInfo(request).resource == Secret.definition.plural else { return false }
+        guard case .document(let document) = response else { return true }
+        return document.status == 200 && document.body.contains(ObjectName.recoveryKey(ofHost: "").utf8)
     }
 
     /// Whether a host writes the status of its own EdgeHost. Every host does so at each boot, and in a large fleet

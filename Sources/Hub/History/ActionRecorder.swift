@@ -52,7 +52,7 @@ public struct ActionRecorder: RequestHandler {
         }
         let metadata = ["labels", "annotations"].flatMap { patch["metadata", $0]?.objectValue?.keys ?? [] }
         if let request = HostRequest.Kind.allCases.first(where: { metadata == ["corbel.dev/\($0.rawValue)"] }) {
-            return "sent a \(request.rawValue) request to"
+            return "sent \(request == .erase ? "an" : "a") \(request.rawValue) request to"
         }
         let fields = spec.map { "spec.\($0)" } + metadata
         return fields.isEmpty ? nil : "changed \(fields.prefix(5).joined(separator: ", ")) of"

@@ -1,7 +1,8 @@
 public import CorbelAPI
+public import HubSync
 public import ResourceClient
 
-/// A user's request to one host, for its logs, the state of its site, a restart or a reset.
+/// A user's request to one host, for its logs, the state of its site, a restart, a reset or its erasure.
 ///
 /// A request is an annotation of the EdgeHost, which the hub pushes through the host's session. So it also reaches a
 /// host whose cluster is down, or that has none.
@@ -10,17 +11,22 @@ public import ResourceClient
 ///     corbel.dev/site-state  {"id", "expires", "site", "response"?}
 ///     corbel.dev/restart     {"id", "expires", "bootID", "response"?}
 ///     corbel.dev/reset       {"id", "expires", "reset", "response"?}
+///     corbel.dev/erase       {"id", "expires", "confirm", "response"?}
+///     corbel.dev/replace-key {"id", "expires", "replacement", "response"?}
 public struct HostRequest: Sendable {
     /// The kinds of requests. A host runs one of each at a time.
     public enum Kind: String, Sendable, CaseIterable {
-        case logs, restart, reset
+        case logs, restart, reset, erase
         case siteState = "site-state"
+        case replaceKey = "replace-key"
 
         fileprivate var annotation: String { "corbel.dev/\(rawValue)" }
 
         /// Whether the response is kept in a Secret, and not in the request.
         var respondsInSecret: Bool { self == .logs || self == .siteState }
 
+        /// Whether the request is only for hosts outside a cluster.
+        public var isDestructive: Bool { self == .reset || self == .erase }
         /// How many bytes of a response are kept. A Secret can contain 1 MiB.
         var responseLimit: Int { respondsInSecret ? 1_000_000 : 1000 }
     }
@@ -53,6 +59,16 @@ public struct HostRequest: Sendable {
     /// Creates a request to remove Kubernetes from a host that no cluster has claimed, and to restart it.
     public static func reset(id: String, expires: Timestamp) -> HostRequest {
         HostRequest(.reset, id, expires, "reset", true)
+    }
+
+    /// Creates a request to destroy the data of a host that no cluster has claimed. A host refuses another's name.
+    public static func erase(confirming host: String, id: String, expires: Timestamp) -> HostRequest {
+        HostRequest(.erase, id, expires, "confirm", .string(host))
+    }
+
+    /// Creates a request to trust another key for images.
+    public static func replaceKey(_ replacement: ImageKeyReplacement, id: String, expires: Timestamp) -> HostRequest {
+        HostRequest(.replaceKey, id, expires, "replacement", replacement.json)
     }
 
     private init(_ kind: Kind, _ id: String, _ expires: Timestamp, _ field: String, _ value: JSONValue) {
@@ -110,7 +126,7 @@ extension EdgeHost {
     /// Returns the requests that the host has not responded to. A cluster's claim suspends a reset.
     func pendingRequests(at now: Timestamp) -> [HostRequest] {
         HostRequest.Kind.allCases.compactMap(request).filter { $0.response == nil && !$0.hasExpired(at: now) }
-            .filter { $0.kind != .reset || consumerCluster == nil }
+            .filter { !$0.kind.isDestructive || consumerCluster == nil }
     }
 }
 

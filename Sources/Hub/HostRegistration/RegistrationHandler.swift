@@ -16,6 +16,7 @@ public import ResourceClient
 ///     POST /registration/v1alpha1/heartbeat                            with the host's certificate
 ///     POST /registration/v1alpha1/response  {"id", "text"}             with the host's certificate
 ///     POST /registration/v1alpha1/site                                 with the host's certificate
+///     POST /registration/v1alpha1/recovery-key  {"key"}                with the host's certificate
 ///
 /// The first two give an approved host {"state", "namespace", "name", "certificate", "caBundle", "revisionKey"}. The
 /// host keeps the first `revisionKey` that it receives until a `KeyAnnouncement` replaces it, and accepts only
@@ -100,6 +101,7 @@ public struct RegistrationHandler: RequestHandler {
             case "renew": return try await renew(body, request.user)
             case "heartbeat": return try await heartbeat(request.user)
             case "site": return try await siteAssignment(for: request.user)
+            case "recovery-key": return try await receiveRecoveryKey(body, request.user)
             case "response": return try await receiveResponse(body, request.user)
             default: throw StatusError(.notFound, "the server could not find the requested resource")
             }

@@ -66,7 +66,8 @@ public struct MovedObjects: Sendable {
 
     private var sharedSecretNames: [String] {
         let ofHosts: [String] = hosts.flatMap {
-            [$0.site.secretName, $0.bmc?.credentialsFrom?.name].compactMap(\.self)
+            [$0.site.secretName, $0.bmc?.credentialsFrom?.name, ObjectName.recoveryKey(ofHost: $0.name)].compactMap(
+                \.self)
         }
         let buckets: [String] = snapshots.compactMap { $0.bucket?.credentialsFrom?.name }
         return Set(

@@ -31,11 +31,15 @@ extension ResourceClient {
     }
 
     /// Has the hosts that are installed from now on trust a public key, which is in PEM.
-    public func addImageKey(_ key: String, to project: String) async throws {
+    ///
+    /// - Parameter old: A key that they no longer trust.
+    public func addImageKey(_ key: String, replacing old: String? = nil, to project: String) async throws {
         let annotation = ImageKeys.annotation
-        let keys = try await keys(in: annotation, of: project).map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
-        guard !keys.contains(where: { $0.hasPrefix(key) }) else { return }
-        let patch: JSONValue = ["metadata": ["annotations": JSONValue([annotation: keys.joined() + key])]]
+        let present = try await keys(in: annotation, of: project).map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }
+        var wanted = present.filter { old.map($0.hasPrefix) != true }
+        if !wanted.contains(where: { $0.hasPrefix(key) }) { wanted.append(key) }
+        guard wanted != present else { return }
+        let patch: JSONValue = ["metadata": ["annotations": JSONValue([annotation: wanted.joined()])]]
         let options = WriteOptions(fieldManager: "corbel")
         _ = try await self.patch(Namespace.key(name: project), .merge, patch, subresource: nil, options)
     }

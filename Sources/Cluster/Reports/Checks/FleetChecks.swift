@@ -54,6 +54,12 @@ public enum FleetChecks {
                     "it runs \(agent.version), but Corbel \(CorbelVersion.current) supports only \(series)",
                     hint: "give the host a supported agent (docs/how-to/update-the-agents.md)"))
         }
+        if host.inventory.encryption == .noRecoveryKey {
+            results.append(
+                .warning(
+                    "the hub has the recovery key of \(host.name)", "a change of its TPM would lose its data",
+                    hint: "give it an OS image of this release, which creates the key at its next boot"))
+        }
         if host.isInMaintenance {
             // A host in maintenance may be powered off on purpose, so its reachability is not checked.
             return results + [

@@ -295,6 +295,9 @@ public struct ActionExecutor: Sendable {
     private func run(_ procedure: HostProcedure) async throws -> HostResult {
         switch procedure {
         case .bootstrap(let state, let restore):
+            if try await record.awaitsRecoveryKeyReceipt() {
+                throw HostFailure(.unavailable, "the hub does not have the recovery key of the host's data yet")
+            }
             // The host's own properties may have reached it together with this task.
             let session = site.hub.session.value
             if session.hostVersion != nil, let id = session.instructions?.task?.parameters.site,

@@ -13,10 +13,10 @@ import ResourceClient
 import SiteServices
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
-/// restarts, or resets itself.
+/// restarts, or resets or erases itself.
 struct HostRequestHandler: Component {
     /// Each has its own handler: reading the logs from a failing disk may never end, and must not prevent a restart.
-    static let kinds = ["logs", "site-state", "restart", "reset", unknownKind]
+    static let kinds = ["logs", "site-state", "restart", "reset", "erase", "replace-key", unknownKind]
     /// Stands for the kinds of later releases. Their users get an error instead of a timeout.
     private static let unknownKind = "unknown"
     private static let tooOld = "its agent \(CorbelVersion.current) is too old for this request"
@@ -70,8 +70,32 @@ struct HostRequestHandler: Component {
 
     /// Returns `false` if sending the response failed and should be retried.
     private func handle(_ request: JSONValue, _ kind: String, _ id: String) async throws -> Bool {
+        if kind == "erase" { return try await erase(confirmedFor: request["confirm"]?.stringValue, id: id) }
         // The hub checks a reset by its kind, so the content of another request must not cause one.
         guard let text = try await kind == "reset" ? reset(id: id) : response(to: request) else { return true }
+        return try await send(text, to: id)
+    }
+
+    /// Marks the data for erasure, responds, and restarts the machine, which overwrites it and switches off.
+    private func erase(confirmedFor host: String?, id: String) async throws -> Bool {
+        let script = "/usr/lib/corbel/erase-data"
+        guard host == configuration.name else { return try await send("the request names another host", to: id) }
+        guard try await effects.files.exists(script) else {
+            return try await send("it runs in agent mode, or its OS image is of Corbel 0.1.0", to: id)
+        }
+        if try await effects.files.exists(StateFile.settings.path(in: configuration.dataDirectory)) {
+            return try await send("it still runs Kubernetes; first run `corbel host reset`", to: id)
+        }
+        let result = try await effects.commands.run(Command(script, ["request"]))
+        guard result.isSuccess else { return try await send("erase-data: \(result.failureReason)", to: id) }
+        logger.notice("erasing the host's data at a user's request")
+        _ = try await send("", to: id)
+        try await effects.power.reboot()
+        return true
+    }
+
+    /// Returns `false` if that has failed and should be retried.
+    private func send(_ text: String, to id: String) async throws -> Bool {
         do {
             try await hub.respond(with: text, to: id)
             return true
@@ -84,6 +108,10 @@ struct HostRequestHandler: Component {
     /// Returns the response's text; `nil` if the host is rebooting, or has rebooted since the request.
     func response(to request: JSONValue) async throws -> String? {
         if kind == Self.unknownKind { return Self.tooOld }
+        if let replacement = request["replacement"] {
+            let record = StateStore(directory: configuration.dataDirectory, files: effects.files)
+            return try await record.apply(ImageKeyReplacement(json: replacement))
+        }
         if let seconds = request["sinceSeconds"]?.intValue {
             let logs = HostLogs(name: configuration.name, report: await machine.report, effects: effects)
             return await logs.text(ofLast: seconds)

@@ -31,6 +31,9 @@ public enum StateFile: String, CaseIterable, Sendable {
     case trialBoot = "trial-boot"
     case resetRequest = "reset-requested"
     case resetResult = "reset-result.json"
+    /// The key that opens the encrypted data without the TPM, and the digest of the last one that a hub has stored.
+    case recoveryKey = "recovery-key"
+    case recoveryKeyReceipt = "recovery-key-receipt"
 
     /// What ends an entry. Whatever ends one lifetime also ends the shorter ones.
     public enum Lifetime: Comparable, Sendable {
@@ -49,10 +52,10 @@ public enum StateFile: String, CaseIterable, Sendable {
         case .renewalMarker, .datastoreMembers, .nextSettings, .settings: .kubernetes
         case .journal, .site, .updateHold: .cluster
         case .identity, .snapshots, .archives, .restore, .drill, .local, .snapshotDestination, .snapshotScratch,
-            .history, .siteProperties:
+            .history, .siteProperties, .recoveryKeyReceipt:
             .hub
         case .content, .installers, .trustedKeys, .localUI, .shellBan, .clock, .trialBoot, .resetRequest,
-            .resetResult:
+            .resetResult, .recoveryKey:
             .machine
         }
     }

@@ -451,6 +451,11 @@ public actor HubLink {
         _ = try await post("response", body, through: httpClient(), timeout: .seconds(600))
     }
 
+    /// Has the hub store the key that opens the host's encrypted data without its TPM.
+    public func upload(recoveryKey: String) async throws {
+        _ = try await post("recovery-key", ["key": .string(recoveryKey)], through: httpClient(), timeout: .seconds(30))
+    }
+
     /// Sends the events and the usage that the host has recorded.
     public func upload(history: JSONValue) async throws {
         _ = try await post("history", history, through: httpClient(), timeout: .seconds(120))

@@ -30,6 +30,7 @@ struct HostOverview {
         let all: [(name: String, value: String?)] = [
             ("Address", host.address), ("Processors", inventory.processors.map { "\($0)" }),
             ("Memory", inventory.memoryBytes.map(ByteCount.text)),
+            ("Data encryption", inventory.encryption?.rawValue),
             ("Size of a slot", inventory.slotBytes.map(ByteCount.text)),
             ("Space for downloads", inventory.imageRoomBytes.map(ByteCount.text)),
             ("Agent", host.agentVersion.map { $0 + (host.agentImage == nil ? "" : ", from an agent image") }),

@@ -74,6 +74,10 @@ struct LastCopyAdmission: AdmissionPlugin {
     private func need(for secret: Secret) async throws -> String? {
         let (name, namespace) = (String(secret.name.prefix { $0 != "." }), secret.namespace)
         guard name != secret.name else { return nil }
+        if secret.name == ObjectName.recoveryKey(ofHost: name) {
+            let isKept = try await client.find(Namespace.self, name: namespace)?.isDeleting == false
+            return isKept ? "the Secret has the key that opens the data of \(name) without its TPM" : nil
+        }
         let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
         if secret.name == ObjectName.snapshotKey(name) {
             guard let recipient = secret.snapshotRecipient,

@@ -25,16 +25,8 @@ extension Host {
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
                 let client = HostCommandClient(target, connection, context)
-                var host = try await client.host()
-                guard confirm == host.name else {
-                    throw UserFacingError("--confirm: \(confirm) is not the host's name, \(host.name)")
-                }
                 let request = HostRequest.reset(id: context.random.uuid(), expires: context.time.now + client.timeout)
-                try await client.send(request)
-                host = try await client.wait(for: request, toHave: "been reset")
-                if let reason = host.request(.reset)?.response, !reason.isEmpty {
-                    throw UserFacingError("\(host.name) was not reset: \(reason)")
-                }
+                let host = try await client.perform(request, confirmedFor: confirm, outcome: "reset")
                 context.report("reset", host, options.output)
                 return 0
             }

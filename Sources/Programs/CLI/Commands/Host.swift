@@ -26,7 +26,7 @@ struct Host: ParsableCommand {
             """,
         subcommands: [
             List.self, ApproveHost.self, Logs.self, Journal.self, Shell.self, Restart.self, Reset.self, Maintain.self,
-            SetSystem.self, Power.self, Install.self,
+            SetSystem.self, Power.self, Install.self, ShowRecoveryKey.self, Erase.self, ReplaceImageKey.self,
             RevokeHost.self,
         ])
 

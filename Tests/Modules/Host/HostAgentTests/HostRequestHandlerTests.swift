@@ -6,6 +6,7 @@ import HostStateMachine
 import HostStorage
 import HubConnection
 import HubSync
+import PKI
 import TestSupport
 import Testing
 
@@ -48,6 +49,22 @@ struct HostRequestHandlerTests {
 
     private static func responseCount(from host: TestHost) -> Int {
         host.httpClient.calls.count { $0.url.hasSuffix("/response") }
+    }
+
+    @Test("Only the holder of an image key replaces it, and the old key cannot return")
+    func replacesImageKey() async throws {
+        let record = StateStore(directory: "/data", files: MemoryFiles())
+        let old = Signer()
+        let new = Signer()
+        try await record.files.makeDirectory(record.trustedKeyDirectory, mode: 0o755)
+        try await record.files.writeDurably(
+            record.trustedKeyDirectory + "/old.pem", old.verifier.pem.bytes, mode: 0o644)
+        for (signer, next, isAccepted) in [(new, new, false), (old, new, true), (old, new, true), (old, old, false)] {
+            var replacement = ImageKeyReplacement(key: try next.verifier.pem.text)
+            replacement.signature = try signer.sign(replacement.signedBytes)
+            #expect(try await record.apply(replacement).isEmpty == isAccepted)
+        }
+        #expect(try await record.files.list(record.trustedKeyDirectory).map(\.name) == [new.verifier.keyID + ".pem"])
     }
 
     @Test("A request restarts a host once, however often it arrives")
