@@ -93,6 +93,7 @@ qualify: $(if $(COLD),clean) install-roots ## every suite on one commit, with a 
 # What scenarios need beyond the usual: groups of Tools/install.
 NEEDS.libvirt := libvirt machines
 NEEDS.vm-worker := machines
+NEEDS.vm-encrypted := machines
 NEEDS.vm-control-plane := machines
 NEEDS.quickstart := site
 NEEDS.packages := kubectl

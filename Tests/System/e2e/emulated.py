@@ -2,6 +2,7 @@
 
 import os
 import re
+import socket
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -30,7 +31,7 @@ def user_data(**corbel) -> dict:
 
 
 @contextmanager
-def machine(disk: Path, time: list[str], iso: Path | None = None) -> Iterator[Path]:
+def machine(disk: Path, time: list[str], iso: Path | None = None, options=(), keeps_media=False) -> Iterator[Path]:
     """Runs a machine on the site's network while the block runs, and then deletes its media. Provides the file with
     its console."""
     console = disk.with_suffix(".log")
@@ -41,14 +42,28 @@ def machine(disk: Path, time: list[str], iso: Path | None = None) -> Iterator[Pa
         -device virtio-rng-pci -netdev tap,id=net,ifname={NAME},script=no,downscript=no
         -device virtio-net-pci,netdev=net,romfile=,mac={network.mac_address(NUMBER)} -boot order=cd
     """.split()
-    command += [*time, "-drive", f"if=virtio,format=raw,cache=unsafe,file={disk}", "-serial", f"file:{console}"]
+    command += [*time, "-drive", f"if=virtio,format=raw,cache=unsafe,file={disk}", *options]
+    command += ["-chardev", f"socket,id=tty,path={NAME},abstract=on,server=on,wait=off,logfile={console}"]
+    command += ["-serial", "chardev:tty"]
+    console.write_text("")
     with subprocess.Popen(command + (["-cdrom", iso] if iso else [])) as qemu:
         try:
             yield console
         finally:
             qemu.kill()
-            for file in filter(None, [disk, iso]):
+            qemu.wait()
+            run("ip", "link", "delete", NAME)
+            for file in [] if keeps_media else filter(None, [disk, iso]):
                 file.unlink()
+
+
+def type_line(text: str):
+    """Types on the machine's serial console, and waits for any output."""
+    with socket.socket(socket.AF_UNIX) as line:
+        line.settimeout(120)
+        line.connect(f"\0{NAME}")
+        line.sendall(text.encode() + b"\r")
+        line.recv(1)
 
 
 def expect_system(test: Scenario, console: Path, system: systems.System, boots: str):

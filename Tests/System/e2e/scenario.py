@@ -214,7 +214,8 @@ class Scenario:
 
     def host_machines(self) -> dict[str, dict]:
         """Returns the HostMachines at the site, by the names of their hosts."""
-        machines = self.lab.site.items("/apis/infrastructure.cluster.x-k8s.io/v1beta1/hostmachines")
+        query = "labelSelector=!corbel.dev/copy-for-outdated-agent"
+        machines = self.lab.site.items(f"/apis/infrastructure.cluster.x-k8s.io/v1beta1/hostmachines?{query}")
         return {machine["spec"]["hostName"]: machine for machine in machines}
 
     def expect_system(self, hosts: list[Host], system: System, slot: str):

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from corbel_dev.lab.shell import run
+from corbel_dev.lab.tpm import TPM
 
 # The limit for one step of a test, such as a boot. It is generous, since the emulator may get little processor time.
 STEP_SECONDS = 600
@@ -81,7 +82,6 @@ class Machine:
         self._lock = threading.Lock()
         self._is_on = False
         self._process = None
-        self._tpm = None
         self._thread = None
 
     @property
@@ -177,50 +177,22 @@ class Machine:
             with self._lock:
                 if not self._is_on:
                     return
-                tpm = self._start_tpm() if self.has_secure_boot else []
+                tpm = TPM(self.directory, f"{self._shell}-tpm") if self.has_secure_boot else None
                 self._process = subprocess.Popen(
-                    self._command() + tpm, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+                    self._command() + (tpm.options if tpm else []),
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.STDOUT,
                 )
             with self._process as process, open(self.console, "ab", buffering=0) as console:
                 console.write(b"\n=== start %d\n" % start)
                 while chunk := process.stdout.read1():
                     console.write(chunk.replace(b"\n", b"\n[%4d] " % (time.monotonic() - began)))
             if tpm:
-                self._tpm.terminate()
-                self._tpm.wait()
+                tpm.close()
             # The status is 0 if the guest restarts.
             if process.returncode != 0:
                 return
-
-    def _start_tpm(self) -> list[str]:
-        """Starts the machine's own TPM, and returns QEMU's options for it. It listens before QEMU starts."""
-        name = f"{self._shell}-tpm"
-        with socket.socket(socket.AF_UNIX) as server:
-            server.bind(f"\0{name}")
-            server.listen()
-            self._tpm = subprocess.Popen(
-                [
-                    "setpriv",
-                    "--pdeathsig",
-                    "KILL",
-                    "swtpm",
-                    "socket",
-                    "--tpm2",
-                    "--tpmstate",
-                    f"dir={self.directory}",
-                    "--ctrl",
-                    f"type=unixio,fd={server.fileno()}",
-                ],
-                pass_fds=[server.fileno()],
-            )
-        return [
-            "-chardev",
-            f"socket,id=tpm,path={name},abstract=on",
-            "-tpmdev",
-            "emulator,id=tpm,chardev=tpm",
-            "-device",
-            "tpm-tis,tpmdev=tpm",
-        ]
 
     def _command(self) -> list[str]:
         forwards = "".join(f",hostfwd=tcp:127.0.0.1:{own}-:{guest}" for guest, own in self.ports.items())

@@ -24,6 +24,9 @@ PROFILE = "lab"
 FIRST_VERSION = "1.0.0"
 # The collection of each of Corbel's kinds is below this path, at the hub and at the site.
 CORBEL_API = "/apis/corbel.dev/v1alpha1/namespaces/default"
+# Where a site has Corbel's objects.
+SITE_NAMESPACE = "corbel-system"
+SITE_API = f"/apis/corbel.dev/v1alpha1/namespaces/{SITE_NAMESPACE}"
 # Marks a directory that a lab has created, and that the next one may therefore empty.
 MARK = ".corbel-lab"
 
@@ -226,7 +229,7 @@ class Lab:
             "hub.yaml": lambda: self.hub.api.kubectl("get", f"{kinds},edgehosts", "-o", "yaml", timeout=30),
         }
         if self.site:
-            queries["site.yaml"] = lambda: self.site.kubectl("get", f"{kinds},nodes", "-o", "yaml", timeout=30)
+            queries["site.yaml"] = lambda: self.site.kubectl("get", f"{kinds},nodes", "-A", "-o", "yaml", timeout=30)
             queries["pods.txt"] = lambda: self.site.kubectl("get", "pods,events", "-A", "-o", "wide", timeout=30)
         for file, query in queries.items():
             with suppress(LabError):

@@ -30,7 +30,7 @@ def run(test: Scenario):
     push(hub, source, FIRST_VERSION)
     control, worker, spare = test.start_hosts(3)
     test.create_cluster(checks.pools(control, [worker, spare]))
-    expect_version(test, FIRST_VERSION, [control, worker])
+    expect_version(test, FIRST_VERSION, [control, worker], pinned[FIRST_VERSION])
     first_password = password(test)
     system = f"/var/lib/corbel/content/blobs/systems/{systems.system(FIRST_VERSION).digest}"
     test.expect(
@@ -45,17 +45,45 @@ def run(test: Scenario):
     before = network.bytes_from_hub()
     spec = lab.cluster()["spec"] | {"profiles": [{"name": PROFILE, "version": NEXT_VERSION}]}
     test.roll_out(test.propose([resource("EdgeCluster", CLUSTER, spec)]))
-    expect_version(test, NEXT_VERSION, [control, worker])
+    expect_version(test, NEXT_VERSION, [control, worker], pinned[NEXT_VERSION])
     test.check("the generated password is the same", password(test) == first_password)
     check_sent_once(test, network.bytes_from_hub() - before, LAYER_BYTES)
 
     expect_missing_image_is_named(test)
+    move_tag(test, [control, worker], pinned[NEXT_VERSION])
+    check_mirror_port(test, worker)
 
     hub.kill()
     known = spare.run("ctr", "--namespace", "k8s.io", "images", "list", "--quiet")
     test.require(f"the hub is killed, and {spare.name} has never had the image", IMAGE not in known)
     expect_pod_starts(test, "current", f"{IMAGE}:{NEXT_VERSION}", spare)
-    expect_pod_starts(test, "previous", pinned[FIRST_VERSION], spare)
+    expect_pod_starts(test, "previous", pinned[NEXT_VERSION], spare)
+
+
+def move_tag(test: Scenario, hosts: list[Host], approved: str):
+    lab = test.lab
+    moved = push_image(lab.hub, lab.directory, containers.idle_image(f"{IMAGE}:{NEXT_VERSION}", 1 << 10))
+
+    def pending() -> list[dict]:
+        return [update for update in lab.updates() if field(update, "status", "phase") == "PendingApproval"]
+
+    def served() -> str:
+        url = f"http://127.0.0.1:7445/v2/{IMAGE}/manifests/{NEXT_VERSION}"
+        return hosts[-1].run("curl", "--silent", "--head", url)
+
+    test.expect("a moved tag is a pending update", lambda: (bool(pending()), ""))
+    test.say("\n" + lab.hub.attempt("plan", CLUSTER).stdout)
+    test.check("until its approval, hosts get the approved image for the tag", approved.partition("@")[2] in served())
+    test.roll_out(pending()[0])
+    expect_version(test, NEXT_VERSION, hosts, moved)
+    test.check("hosts get the new image for the tag", moved in served())
+
+
+def check_mirror_port(test: Scenario, host: Host):
+    host.run("systemctl", "stop", "corbel-agent")
+    seen = host.run("sh", "-c", "timeout 5 socat TCP-LISTEN:7445,bind=127.0.0.1,reuseaddr,reuseport - 2>&1 || true")
+    host.run("systemctl", "start", "corbel-agent")
+    test.check("while the agent is down, not even root can take the mirror's port", "in use" in seen, seen.strip())
 
 
 def create_bundles(directory: Path, versions=(FIRST_VERSION, NEXT_VERSION), size=LAYER_BYTES) -> dict[str, str]:
@@ -145,20 +173,24 @@ def check_sent_once(test: Scenario, sent: int, size: int):
     )
 
 
-def expect_version(test: Scenario, version: str, hosts: list[Host]):
-    site, image = test.lab.site, f"{IMAGE}:{version}"
+def expect_version(test: Scenario, version: str, hosts: list[Host], pin: str = ""):
+    """`pin` is the digest that the containers must name, or a name that ends with it."""
+    site = test.lab.site
+    image = f"{IMAGE}:{version}@{pin.rpartition('@')[2]}"
 
     def runs():
         pods = site.items("/api/v1/namespaces/till/pods?labelSelector=app%3Dtill")
         found = sorted(
-            (pod["spec"].get("nodeName"), pod["spec"]["containers"][0]["image"]) for pod in pods if is_ready(pod)
+            (pod["spec"].get("nodeName"), pod["spec"]["containers"][0]["image"][: len(image)])
+            for pod in pods
+            if is_ready(pod)
         )
         return found == [(host.name, image) for host in hosts], found
 
     def has_migrated():
         job = site.get("/apis/batch/v1/namespaces/till/jobs/migrate")
         found = job["spec"]["template"]["spec"]["containers"][0]["image"]
-        return found == image and field(job, "status", "succeeded") == 1, found
+        return found.startswith(image) and field(job, "status", "succeeded") == 1, found
 
     test.expect(f"{image} runs on {', '.join(checks.names(hosts))}", runs)
     test.expect("the chart's hook has run with that image", has_migrated)

@@ -6,7 +6,15 @@ from types import SimpleNamespace
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field, is_ready, name
 from corbel_dev.lab.containers import NGINX_IMAGE
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, control_plane, edge_cluster, pool, wait_until
+from corbel_dev.lab.lab import (
+    CLUSTER,
+    FIRST_VERSION,
+    SITE_API,
+    control_plane,
+    edge_cluster,
+    pool,
+    wait_until,
+)
 from corbel_dev.lab.network import HUB_ADDRESS
 from corbel_dev.lab.provider import TEMPLATE, Certificates, Provider, connect
 
@@ -67,7 +75,7 @@ def run(test: Scenario):
 
 
 def successor(test: Scenario) -> str:
-    cluster = test.lab.site.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}")
+    cluster = test.lab.site.get(f"{SITE_API}/edgeclusters/{CLUSTER}")
     return field(cluster, "status", "renamedHosts", FIRST, default=FIRST)
 
 
@@ -111,5 +119,5 @@ def nodes_of(test: Scenario, title: str) -> list:
 
 
 def waits(test: Scenario) -> str:
-    cluster = test.lab.site.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}")
+    cluster = test.lab.site.get(f"{SITE_API}/edgeclusters/{CLUSTER}")
     return "; ".join(wait["message"] for wait in field(cluster, "status", "waits", default=[]))

@@ -10,7 +10,7 @@ from http.client import HTTPException
 from corbel_dev.lab import programs
 from corbel_dev.lab.api import name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, control_plane, edge_cluster
+from corbel_dev.lab.lab import CLUSTER, SITE_NAMESPACE, control_plane, edge_cluster
 from corbel_dev.lab.shell import run as execute
 
 from .. import checks
@@ -128,7 +128,9 @@ def fields(definition: dict) -> set[str]:
 def check_clusterctl(test: Scenario, hosts: list[Host]):
     command = [programs.content("cluster-api/clusterctl"), "describe", "cluster", CLUSTER, "--grouping=false"]
     environment = {"HOME": str(test.lab.directory), "CLUSTERCTL_DISABLE_VERSIONCHECK": "true"}
-    tree = execute(*command, "--show-templates", "--kubeconfig", test.lab.site.kubeconfig, env=environment)
+    tree = execute(
+        *command, "--show-templates", "-n", SITE_NAMESPACE, "--kubeconfig", test.lab.site.kubeconfig, env=environment
+    )
     test.say(f"\n{tree}")
     rows = [line for line in tree.splitlines() if "─Machine/" in line]
     holds = len(rows) == len(hosts) and all("True" in row for row in rows) and "MachineDeployment/" in tree

@@ -8,7 +8,7 @@ import time
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CORBEL_API
+from corbel_dev.lab.lab import CORBEL_API, SITE_API
 
 from ...support.seed import SEED
 from .. import checks, etcd
@@ -72,7 +72,7 @@ def choose(test: Scenario, update: dict, victim: str) -> Host:
     hosts, candidates = list(test.lab.hosts.values()), []
 
     def find():
-        phases = checks.host_phases(test.lab.site.get(f"{CORBEL_API}/clusterupdates/{name(update)}"))
+        phases = checks.host_phases(test.lab.site.get(f"{SITE_API}/clusterupdates/{name(update)}"))
         updating = [host for host in hosts if phases.get(host.name) in ["Preparing", "Applying"]]
         bystanders = [host for host in hosts if phases.get(host.name) in ["Prepared", "Done"]]
         candidates[:] = {UPDATING: updating, BYSTANDER: bystanders, LEADER: checks.virtual_ip_holders(hosts)}[victim]

@@ -1,14 +1,15 @@
 """Without its hub, a site fences a hung host through Redfish, and switches a spare on. A person confirms another."""
 
+import base64
 import json
 
 from corbel_dev.lab import network
 from corbel_dev.lab.api import field, is_ready
 from corbel_dev.lab.bmc import Controllers
 from corbel_dev.lab.containers import NGINX_IMAGE
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, control_plane, edge_cluster, pool
+from corbel_dev.lab.lab import CLUSTER, SITE_API, control_plane, edge_cluster, pool
 
-from .. import checks
+from .. import checks, exposure
 from ..scenario import PROVISIONING, Scenario
 from .autoscale import autoscaled, fill, nodes_of, waits
 
@@ -47,6 +48,8 @@ def run(test: Scenario):
         test.expect_green(checks.names([control, first, second]), PROVISIONING)
         use_commands(test, bmcs, first, spare)
         start_database(test, first, besides=second)
+        stored = hub.api.get(f"/api/v1/namespaces/default/secrets/{bmcs.secret()['metadata']['name']}")
+        exposure.check_hidden(test, "the password of the BMCs", [base64.b64decode(stored["data"]["password"])])
 
         test.say(f"the hub stops, and {first.name} hangs")
         hub.kill()
@@ -142,6 +145,6 @@ def is_tainted(test: Scenario, name: str) -> bool:
 
 def is_back(test: Scenario, host):
     node = test.lab.site.get(f"/api/v1/nodes/{host.name}")
-    fences = field(test.lab.site.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}"), "status", "fences")
+    fences = field(test.lab.site.get(f"{SITE_API}/edgeclusters/{CLUSTER}"), "status", "fences")
     is_clean = not is_tainted(test, host.name) and "corbel.dev/powered-off" not in node["metadata"]["annotations"]
     return is_ready(node) and is_clean and not fences, fences or ""

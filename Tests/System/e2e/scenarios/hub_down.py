@@ -2,7 +2,7 @@
 
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field, name
-from corbel_dev.lab.lab import CORBEL_API, first_wait
+from corbel_dev.lab.lab import SITE_API, first_wait
 
 from .. import checks, workload
 from ..scenario import NEXT_SYSTEM, ROLLOUT, Scenario
@@ -30,7 +30,7 @@ def run(test: Scenario):
     lab.site.kubectl("scale", "deployment", workload.NAME, "--replicas", 4)
 
     def completed():
-        now = lab.site.get(f"{CORBEL_API}/clusterupdates/{name(update)}")
+        now = lab.site.get(f"{SITE_API}/clusterupdates/{name(update)}")
         return field(now, "status", "phase") == "Completed", first_wait(now)
 
     test.expect("the site completes the update", completed, ROLLOUT)

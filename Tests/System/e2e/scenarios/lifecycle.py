@@ -1,11 +1,12 @@
 """One cluster is provisioned, returns to a snapshot, grows, loses a worker, and takes an OS upgrade. CI runs it."""
 
 import time
+from contextlib import nullcontext
 
-from corbel_dev.lab import systems
+from corbel_dev.lab import distribution, systems
 from corbel_dev.lab.lab import control_plane, edge_cluster, pool
 
-from .. import checks, etcd, recovery
+from .. import checks, etcd, exposure, recovery
 from ..scenario import NEXT_SYSTEM, PROVISIONING, Scenario
 from .provision import check_cluster
 
@@ -23,11 +24,12 @@ def run(test: Scenario):
     recovery.expect_completed(test, recovery.start(test, snapshot), uid)
     lab.site.kubectl("delete", "namespace", recovery.NAMESPACE, "--wait=false")
 
-    for workers in [[worker], []]:
-        test.say(f"the cluster is to have the hosts {', '.join(checks.names(hosts + workers))}")
-        lab.hub.apply(edge_cluster([control_plane(hosts), pool("workers", "worker", workers)]))
-        test.expect_green(checks.names(hosts + workers), PROVISIONING)
-        checks.expect_web(test, workers)
+    with exposure.watching_keys(test, hosts[0]) if distribution.IS_KUBEADM else nullcontext():
+        for workers in [[worker], []]:
+            test.say(f"the cluster is to have the hosts {', '.join(checks.names(hosts + workers))}")
+            lab.hub.apply(edge_cluster([control_plane(hosts), pool("workers", "worker", workers)]))
+            test.expect_green(checks.names(hosts + workers), PROVISIONING)
+            checks.expect_web(test, workers)
     check_cluster(test, hosts)
     checks.expect_free(test, [worker])
     checks.expect_reset(test, worker)

@@ -81,7 +81,7 @@ def moved_objects(api: API) -> dict[str, dict]:
 
 def check_moved(test: Scenario, host: Host, sealed: dict[str, dict], epoch: int):
     lab = test.lab
-    statuses = [api.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}")["status"] for api in [lab.hub.api, lab.site]]
+    statuses = [api.items("/apis/corbel.dev/v1alpha1/edgeclusters")[0]["status"] for api in [lab.hub.api, lab.site]]
     owners = [(status["owner"], status["epoch"]) for status in statuses]
     test.check("hub and site agree that the site owns the cluster", owners == 2 * [("Site", epoch)], owners)
     left = list(moved_objects(lab.hub.api))

@@ -2,7 +2,7 @@
 
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, edge_cluster
+from corbel_dev.lab.lab import CLUSTER, SITE_NAMESPACE, edge_cluster
 
 from .. import checks, processes, workload
 from ..scenario import Scenario
@@ -51,7 +51,7 @@ def scale_without_hub(test: Scenario, control: Host, worker: Host):
     lab = test.lab
     test.say("the hub is killed, and the pool is scaled to 0 at the site")
     lab.hub.kill()
-    lab.site.kubectl("scale", f"machinedeployments/{CLUSTER}-workers", "--replicas", 0)
+    lab.site.kubectl("scale", "-n", SITE_NAMESPACE, f"machinedeployments/{CLUSTER}-workers", "--replicas", 0)
     test.expect(f"{worker.name} leaves", lambda: ([name(node) for node in lab.nodes()] == [control.name], ""))
     lab.hub.start()
     test.expect(
@@ -62,7 +62,7 @@ def scale_without_hub(test: Scenario, control: Host, worker: Host):
     claim = field(checks.edge_host(test, worker), "spec", "consumerRef", "name")
     test.check(f"the cluster still claims {worker.name}", claim == CLUSTER, claim)
 
-    lab.site.kubectl("scale", f"machinedeployments/{CLUSTER}-workers", "--replicas", 2)
+    lab.site.kubectl("scale", "-n", SITE_NAMESPACE, f"machinedeployments/{CLUSTER}-workers", "--replicas", 2)
     expect_wait(test, "scaling beyond the pool's hosts is refused", "ScaleRefused", "the pool names no more than 1")
 
 

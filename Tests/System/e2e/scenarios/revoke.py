@@ -6,7 +6,7 @@ import json
 from corbel_dev.lab.api import field, kubectl, name
 from corbel_dev.lab.containers import NGINX_IMAGE
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, edge_cluster
+from corbel_dev.lab.lab import CLUSTER, SITE_NAMESPACE, edge_cluster
 from corbel_dev.lab.shell import LabError
 from corbel_dev.lab.shell import run as shell
 
@@ -17,7 +17,7 @@ from .site_operations import HOST_CERTIFICATE, HOST_KEY, KUBELET_CERTIFICATE
 IS_SMALL = True
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 SECRETS = "/api/v1/namespaces/default/secrets"
-MACHINES = "/apis/infrastructure.cluster.x-k8s.io/v1beta1/namespaces/default/hostmachines"
+MACHINES = f"/apis/infrastructure.cluster.x-k8s.io/v1beta1/namespaces/{SITE_NAMESPACE}/hostmachines"
 REFUSAL = "is revoked, or is no member"
 
 
@@ -43,6 +43,11 @@ class Thief:
 
     def read(self, path: str) -> dict:
         return json.loads(self.kubectl("get", "--raw", path))
+
+    def credentials(self) -> dict:
+        """Returns the response of the control-plane host's agent."""
+        url = self._server.replace(":6443", ":7444/credentials")
+        return json.loads(shell("curl", "--silent", "--insecure", "--noproxy", "*", "--cert", self._pem, url))
 
     def patch(self, path: str, change: dict):
         """kubectl would first read the subresource, which a host may not."""
@@ -99,13 +104,14 @@ def run(test: Scenario):
     agent = Thief(test, control, "agent", worker.run("cat", HOST_CERTIFICATE) + "\n" + worker.run("cat", HOST_KEY))
     kubelet = Thief(test, control, "kubelet", worker.run("cat", KUBELET_CERTIFICATE))
     test.expect("kubelet's key reads the Secret of its pod", lambda: ("data" in kubelet.read(f"{SECRETS}/till"), ""))
+    test.check("it gets no credentials for joining", kubelet.credentials().get("code") == 403)
     machine = f"{CLUSTER}-{worker.name}"
-    bootstrap = f"{SECRETS}/" + lab.site.kubectl(
-        "get", "hostconfig", machine, "--output", "jsonpath={.status.dataSecretName}"
+    bootstrap = f"/api/v1/namespaces/{SITE_NAMESPACE}/secrets/" + lab.site.kubectl(
+        "get", "-n", SITE_NAMESPACE, "hostconfig", machine, "--output", "jsonpath={.status.dataSecretName}"
     )
 
     worker.run("systemctl", "stop", "corbel-agent")
-    joiner = Thief(test, control, "joiner", feign_expiry(test, agent, worker, machine, bootstrap))
+    joiner = Thief(test, control, "joiner", feign_expiry(test, agent, worker, machine))
     worker.run("systemctl", "start", "corbel-agent")
     expect_refused(test, "it cannot request another node's certificate", lambda: joiner.request_certificate(control))
     own = joiner.request_certificate(worker)
@@ -115,7 +121,8 @@ def run(test: Scenario):
 
     lab.hub.corbel("host", "revoke", worker.name)
     expect_refused(test, "after the revocation, the agent's key reads no Secret", lambda: agent.read(bootstrap))
-    expect_refused(test, "it reads no HostMachine", lambda: agent.kubectl("get", "hostmachines"))
+    expect_refused(test, "it reads no HostMachine", lambda: agent.read(MACHINES))
+    test.check("it gets no credentials", agent.credentials().get("code") == 403)
     expect_refused(test, "kubelet's key reads no Secret", lambda: kubelet.read(f"{SECRETS}/till"))
     for label, thief in [("kubelet's key", kubelet), ("the credential for joining", joiner)]:
         expect_refused(test, f"{label} gets no new certificate", lambda: thief.request_certificate(worker), REFUSAL)
@@ -164,15 +171,16 @@ def restore_after_revocation(test: Scenario, control: Host, worker: Host):
     )
 
 
-def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str, bootstrap: str) -> str:
+def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str) -> str:
     """Reports that kubelet's certificate has ended, and returns the credential that this earns."""
 
     def credentials() -> dict:
-        return json.loads(base64.b64decode(agent.read(bootstrap)["data"]["join"]))["tokens"]
+        return json.loads(base64.b64decode(agent.credentials()["join"]))["tokens"]
 
     def is_withdrawn():
-        entry = test.lab.site.get(f"{SECRETS}/{CLUSTER}-join")["data"]["worker"]
-        return not json.loads(base64.b64decode(entry))["tokens"], ""
+        # The entry is encrypted, but a certificate would make it long.
+        entry = test.lab.site.get(f"/api/v1/namespaces/{SITE_NAMESPACE}/secrets/{CLUSTER}-join")["data"]["worker"]
+        return len(entry) < 500, ""
 
     test.expect("the site publishes no credential for a host that has joined", is_withdrawn)
     before = credentials()

@@ -9,7 +9,7 @@ from corbel_dev.lab.host import Host
 from corbel_dev.lab.lab import CLUSTER, control_plane, pool
 from corbel_dev.lab.shell import LabError
 
-from .. import checks, etcd
+from .. import checks, etcd, exposure
 from ..scenario import PROVISIONING, ROLLOUT, Scenario
 from .provision import check_cluster
 
@@ -59,6 +59,7 @@ def run(test: Scenario):
     value = field(test.lab.site.get("/api/v1/namespaces/default/secrets/kept"), "data", "key")
     test.check("that Secret is readable", base64.b64decode(value) == b"value")
     test.check("the worker has no key", "PRIVATE KEY" not in worker.run("cat", f"{PKI}/corbel-rotation.json"))
+    exposure.check_hidden(test, "a new key", exposure.keys(servers[0]))
     secrets = test.lab.hub.api.kubectl("get", "secrets", "--all-namespaces", "--output", "name")
     test.check("the hub has no key", "ca-rotation" not in secrets, secrets)
 

@@ -7,11 +7,11 @@ from pathlib import Path
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, FIRST_VERSION, control_plane, pool, resource
-from corbel_dev.lab.shell import CORBEL, PROJECT
+from corbel_dev.lab.lab import CLUSTER, FIRST_VERSION, SITE_NAMESPACE, control_plane, pool, resource
+from corbel_dev.lab.shell import CORBEL, PROJECT, LabError
 from corbel_dev.lab.shell import run as execute
 
-from .. import checks, processes
+from .. import checks, exposure, processes
 from ..scenario import PROVISIONING, Scenario
 
 ON_REQUEST = True
@@ -36,6 +36,9 @@ def run(test: Scenario):
     members, spare = hosts[:3], hosts[3]
     test.create_cluster([control_plane(members)])
     checks.expect_spread(test)
+    found = exposure.search(test, exposure.keys(members[0]))
+    test.check("the search finds the CA keys that 0.1.0 publishes", f"default/{CLUSTER}-join" in found, found)
+    lab.site.kubectl("create", "secret", "generic", "till", "--from-literal=pin=1234")
     before = processes.Snapshot(members)
     release = execute(systems.agent(), "version", "-o", "json").strip()
     with test.under_traffic():
@@ -55,11 +58,13 @@ def run(test: Scenario):
         test.check("its forecast is safe", test.expect_forecast(update).get("safe") is True)
         test.roll_out(update)
         expect_agent(test, members, image)
+        expect_migration(test, members[0])
         test.expect_green(checks.names(members))
     restarted = before.restarted()
     test.check("only the agents have restarted", restarted == {"corbel-agent"}, restarted)
-    add_spare(test, members, spare, image)
-    keep_agent(test, hosts, spare, image)
+    with exposure.watching_keys(test, members[0]):
+        add_spare(test, members, spare, image)
+        keep_agent(test, hosts, members[1], image)
     trust_another_key(test, hosts)
 
 
@@ -134,6 +139,27 @@ def expect_agent(test: Scenario, hosts: list[Host], image: str | None):
         test.expect(f"{host.name} runs the agent of {'the agent' if image else 'its OS'} image", runs)
 
 
+def expect_migration(test: Scenario, host: Host):
+    lab = test.lab
+
+    def has_moved():
+        left = lab.site.kubectl("get", "corbel,cluster-api,secrets,roles", "--output=name").split()
+        return left == ["secret/till"] and field(lab.cluster(), "status", "siteNamespace") == SITE_NAMESPACE, left
+
+    test.expect(f"Corbel's objects move to {SITE_NAMESPACE}, and the application's Secret stays", has_moved)
+    exposure.check_hidden(test, "a CA key", exposure.keys(host))
+    test.check("the hub advises a rotation", "rotate-ca" in lab.hub.attempt("cluster", "check", CLUSTER).stdout)
+    for what, command in {
+        "deleting that namespace": f"delete namespace {SITE_NAMESPACE}",
+        "a leader of 0.1.0": "-n kube-system label lease corbel-controllers a=b --field-manager=leader-election",
+    }.items():
+        try:
+            seen = lab.site.kubectl(*command.split(), "--dry-run=server")
+        except LabError as error:
+            seen = str(error)
+        test.check(f"the site refuses {what}", "corbel.layout" in seen, seen.splitlines()[-1])
+
+
 def add_spare(test: Scenario, members: list[Host], spare: Host, image: str):
     spec = test.lab.cluster()["spec"] | {"pools": [control_plane(members), pool("workers", "worker", [spare])]}
     test.lab.hub.apply(resource("EdgeCluster", CLUSTER, spec))
@@ -164,8 +190,7 @@ def trust_another_key(test: Scenario, hosts: list[Host]):
     findings = test.expect_forecast(update).get("findings", [])
     is_blocked = any(finding["reason"] == "ImageNotTrusted" for finding in findings)
     test.check("the plan blocks an agent that a stranger has signed", is_blocked, findings)
-    for host in hosts:
-        host.path("/var/lib/corbel/trusted-keys/stranger.pem").write_text(key.with_suffix(".pub").read_text())
+    lab.hub.attempt("host", "replace-image-key", "--old", systems.signing_key(), "--new", key)
 
     def is_safe():
         plan = json.loads(lab.hub.attempt("plan", CLUSTER, "-o", "json").stdout)["clusters"][0]
@@ -174,3 +199,5 @@ def trust_another_key(test: Scenario, hosts: list[Host]):
     test.expect("the plan is safe once the hosts trust that key", is_safe)
     test.roll_out(update)
     expect_agent(test, hosts, image)
+    kept = [len(list(host.path("/var/lib/corbel/trusted-keys").iterdir())) for host in hosts]
+    test.check("no host trusts the old key", set(kept) == {1}, kept)

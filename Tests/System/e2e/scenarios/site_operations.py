@@ -7,7 +7,7 @@ from pathlib import Path
 
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API
+from corbel_dev.lab.lab import CLUSTER, SITE_API, SITE_NAMESPACE
 from corbel_dev.lab.shell import LabError
 from corbel_dev.lab.shell import run as shell
 
@@ -39,7 +39,9 @@ def refuse_edits(test: Scenario):
     }
     for path, (target, spec) in edits.items():
         try:
-            seen = test.lab.site.kubectl("patch", target, "--type", "merge", "-p", json.dumps({"spec": spec}))
+            seen = test.lab.site.kubectl(
+                "patch", "-n", SITE_NAMESPACE, target, "--type", "merge", "-p", json.dumps({"spec": spec})
+            )
         except LabError as error:
             seen = str(error).partition("\n")[2]
         is_refused = f"{path}: " in seen and f"the EdgeCluster default/{CLUSTER} at the hub" in seen
@@ -87,7 +89,7 @@ def collect_bundle(test: Scenario, control: Host, worker: Host):
 
 def return_with_expired_certificates(test: Scenario, control: Host, worker: Host):
     lab = test.lab
-    keys = field(lab.site.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}"), "status", "hostKeys", default={})
+    keys = field(lab.site.get(f"{SITE_API}/edgeclusters/{CLUSTER}"), "status", "hostKeys", default={})
     test.require("the site knows the keys of its hosts", worker.name in keys, list(keys))
     lab.hub.kill()
     worker.run("systemctl", "stop", "corbel-agent", "kubelet")
@@ -110,11 +112,11 @@ def return_with_expired_certificates(test: Scenario, control: Host, worker: Host
         task = field(test.host_machines().get(worker.name), "status", "task")
         return worker.name in [name(node) for node in lab.nodes()], task
 
-    lab.site.kubectl("scale", WORKERS, "--replicas", 0)
+    lab.site.kubectl("scale", "-n", SITE_NAMESPACE, WORKERS, "--replicas", 0)
     test.expect(f"{worker.name} gets the task to leave, and reports its end", has_left)
     checks.expect_reset(test, worker)
     # Now it has no certificate of kubelet either.
-    lab.site.kubectl("scale", WORKERS, "--replicas", 1)
+    lab.site.kubectl("scale", "-n", SITE_NAMESPACE, WORKERS, "--replicas", 1)
     test.expect(f"{worker.name} gets the task to join", has_joined)
     test.check("its certificate from the hub is still expired", not is_valid(worker, HOST_CERTIFICATE))
 

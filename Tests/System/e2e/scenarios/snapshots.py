@@ -9,7 +9,7 @@ import subprocess
 from contextlib import contextmanager
 
 from corbel_dev.lab.api import field, name
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, control_plane, edge_cluster
+from corbel_dev.lab.lab import CLUSTER, control_plane, edge_cluster
 from corbel_dev.lab.network import HUB_ADDRESS
 from corbel_dev.lab.shell import run as run_program
 
@@ -17,7 +17,7 @@ from ..scenario import Scenario
 
 IS_SMALL = True
 ON_REQUEST = True
-SNAPSHOTS = f"{CORBEL_API}/etcdsnapshots"
+SNAPSHOTS = "/apis/corbel.dev/v1alpha1/etcdsnapshots"
 BUCKET = f"http://{HUB_ADDRESS}:8333/backups"
 KEY, SECRET = "corbel", "a/secret+key"
 S3 = {"url": f"{BUCKET}/edge", "credentialsFrom": {"name": "bucket"}}

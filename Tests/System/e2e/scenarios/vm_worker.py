@@ -31,9 +31,9 @@ def run(test: Scenario):
         emulated.expect_system(test, console, new, boots="AB")
 
 
-def write_disk(lab: Lab, system: systems.System) -> Path:
+def write_disk(lab: Lab, system: systems.System, **settings) -> Path:
     hub = {"url": lab.hub.url, "ca": lab.hub.ca.read_text(), "token": lab.hub.corbel("token", "create").strip()}
-    install = {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}}
+    install = {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}} | settings
     disk = lab.directory / f"{emulated.NAME}.raw"
     options = ["--os-image", system.image, "--user-data", "-", "--size", "20", "--out", disk]
     lab.hub.corbel("image", "disk", *options, input=json.dumps(emulated.user_data(hub=hub) | {"install": install}))
