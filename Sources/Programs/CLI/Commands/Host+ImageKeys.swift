@@ -43,13 +43,16 @@ extension Host {
             let pending = try await context.connected(options) { connection in
                 let client = connection.client
                 let project = connection.namespace
-                let hosts = try await client.list(EdgeHost.self, namespace: project).filter {
+                let all = try await client.list(EdgeHost.self, namespace: project)
+                let hosts = all.filter {
                     !$0.isRevoked && $0.inventory.imageKeys.contains(withdrawn.keyID)
                 }
                 let known = try await client.imageKeys(of: project)
                 if try known.contains(withdrawn.pem.text) {
                     try await client.addImageKey(next.pem.text, replacing: withdrawn.pem.text, to: project)
-                } else if try hosts.isEmpty && !known.contains(next.pem.text) {
+                } else if try hosts.isEmpty && !known.contains(next.pem.text)
+                    && !all.contains(where: { $0.inventory.imageKeys.contains(next.keyID) })
+                {
                     throw UserFacingError("neither the project \(project) nor any of its hosts trusts \(old)")
                 }
                 for host in hosts { _ = try await client.amend(host.key, by: "corbel") { _ in request.patch } }
