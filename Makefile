@@ -186,7 +186,7 @@ fuzz-cli: install-test debug-corbel ## the CLI's commands against a hostile hub;
 	$(OFFLINE) $(PYTEST) --capture=no Tests/System/fuzz/test_cli.py
 
 fuzz-short: install-test debug-corbel
-	REQUESTS=1000 SEED=1 $(OFFLINE) $(PYTEST) --verbose Tests/System/fuzz
+	REQUESTS=1000 SEED=1 $(OFFLINE) $(PYTEST) --verbose Tests/System/fuzz/test_hub_api.py Tests/System/fuzz/test_survival.py
 
 ##@ Other projects' files
 

@@ -24,9 +24,9 @@ extension FuzzTarget {
     private static func client(
         _ name: String, _ samples: String..., run: @escaping @Sendable (HostileServer) async throws -> Void
     ) -> FuzzTarget {
-        FuzzTarget(name: "\(name)-client", samples: { samples.map { Array($0.utf8) } }) {
-            try await run(HostileServer($0))
-        }
+        FuzzTarget(
+            name: "\(name)-client", samples: { samples.map { Array($0.utf8) } },
+            parse: { try await run(HostileServer($0)) })
     }
 
     private static let kubernetes = client(

@@ -57,13 +57,15 @@ def machine(disk: Path, time: list[str], iso: Path | None = None, options=(), ke
                 file.unlink()
 
 
-def type_line(text: str):
-    """Types on the machine's serial console, and waits for any output."""
+def type_line(text: str, until: str):
+    """Types on the machine's serial console, and waits for a text. QEMU drops the input of a closed socket."""
     with socket.socket(socket.AF_UNIX) as line:
         line.settimeout(120)
         line.connect(f"\0{NAME}")
         line.sendall(text.encode() + b"\r")
-        line.recv(1)
+        output = b""
+        while until.encode() not in output and (chunk := line.recv(4096)):
+            output += chunk
 
 
 def expect_system(test: Scenario, console: Path, system: systems.System, boots: str):

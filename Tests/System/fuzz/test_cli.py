@@ -6,6 +6,8 @@ import subprocess
 from pathlib import Path
 from random import Random
 
+from corbel_dev.lab.api import kubectl
+
 from ..browser.fleet import PROJECT, Fleet, Shop
 from ..support.hub import program
 from ..support.seed import SEED
@@ -30,6 +32,7 @@ def test_cli_survives_a_hostile_hub(tmp_path: Path):
         with Proxy(("127.0.0.1", 0), ("127.0.0.1", hub.port), pki, pki / "admin.pem", Random(SEED)).running() as proxy:
             kubeconfig = tmp_path / "hostile.kubeconfig"
             kubeconfig.write_text(hub.kubeconfig.read_text().replace(f":{hub.port}", f":{proxy.server_port}"))
+            kubectl(kubeconfig, "config", "set-context", "--current", f"--namespace={PROJECT}")
             failures = attack(proxy, kubeconfig, int(os.environ.get("REQUESTS") or 100_000) // 30)
     finally:
         hub.kill()
@@ -44,7 +47,7 @@ def attack(proxy: Proxy, kubeconfig: Path, runs: int) -> list[str]:
             continue
         before = proxy.responses
         proxy.changes.clear()
-        words = ["timeout", "60", program(), *command.split(), "--kubeconfig", kubeconfig, "-n", PROJECT]
+        words = ["timeout", "60", program(), *command.split(), "--kubeconfig", kubeconfig]
         result = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         output = result.stdout.decode(errors="replace")
         if result.returncode not in (0, 1, 2) or ESCAPE in output or proxy.responses == before:

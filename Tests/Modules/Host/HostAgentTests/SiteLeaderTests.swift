@@ -20,6 +20,7 @@ struct SiteLeaderTests {
         }
         try Task.checkCancellation()
         if request.url.contains("/clusterroles/") { throw StatusError(.forbidden, "no role may contain a wildcard") }
+        if request.url.contains("/configmaps/") { return HTTPResponse(["data": ["state": "Active"]]) }
         if request.method == "PUT" { return HTTPResponse(try JSONValue(parsing: request.body)) }
         if request.url.contains("/leases/") {
             let lease = Lease(namespace: SiteLeader.lease.namespace, name: SiteLeader.lease.name)

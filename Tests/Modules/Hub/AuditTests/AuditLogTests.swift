@@ -116,8 +116,10 @@ struct AuditLogTests {
     func keepsNewestHead() async throws {
         let fixture = AuditFixture()
         let files = FailingFiles(fixture.files)
-        // The second line fills the first file.
-        let log = try await fixture.open(on: files, fileBytes: 500)
+        _ = try await fixture.open(on: files)
+        #expect(try fixture.head()["sequence"] == 1, "a new log has its head at once")
+        // The third line fills the first file.
+        let log = try await fixture.open(on: files, fileBytes: 650)
         let (started, resume) = (Signal(), Signal())
         files.stallNextWrite(started, until: resume)
         async let synchronized: Void = log.synchronize()
@@ -127,7 +129,7 @@ struct AuditLogTests {
         resume.send()
         await synchronized
         await recorded
-        #expect(try fixture.head()["sequence"] == 2)
+        #expect(try fixture.head()["sequence"] == 3)
     }
 
     @Test("If the next file cannot be created, the log continues in the current one, and refuses nothing")

@@ -54,9 +54,8 @@ def run(test: Scenario):
 
     with machine(test, disk, "second-tpm") as expect_text:
         expect_text("Recovery key:")
-        emulated.type_line(key[::-1])
-        expect_text("That is not the key")
-        emulated.type_line(key.upper().replace("-", " "))
+        emulated.type_line(key[::-1], until="That is not the key")
+        emulated.type_line(key.upper().replace("-", " "), until="The key is right")
         expect_text("the TPM has a new key")
         run_pod(test, "reader", f"grep {NOTE} /data/note")
         erase = ["host", "erase", NAME, "--confirm", NAME]
