@@ -113,7 +113,9 @@ struct BootstrapContent {
     func refreshing(_ present: Secret, needsJoinMaterial: Bool) -> Secret {
         var secret = present
         if needsJoinMaterial, config.mode == .join { secret.encodedData["join"] = joinMaterial }
-        guard let cluster = scope.edgeCluster, var stored = HostSettings(in: present) else { return secret }
+        guard let cluster = scope.edgeCluster else { return secret }
+        // An entry that does not decrypt is missing.
+        var stored = HostSettings(in: present) ?? settings
         // User data that is on its way to the site has not been removed.
         stored.access = access ?? stored.access
         stored.access?.sshAuthorizedKeys = cluster.sshAuthorizedKeys

@@ -13,8 +13,8 @@ public enum ReservedNamespace {
         APIGroup.corbel, APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure,
         APIGroup.providers,
     ]
-    /// The entries of a bootstrap Secret that are encrypted. A host reads the others without a key.
-    public static let credentialEntries = ["join", "rotation"]
+    /// The entries of a bootstrap Secret that have keys of the cluster.
+    static let credentialEntries = ["join", "rotation"]
     private static let kindsWithProject = [EdgeCluster.groupKind, Cluster.groupKind, ClusterUpdate.groupKind]
 
     /// The namespace, and everybody's permission to read its ``marker``.

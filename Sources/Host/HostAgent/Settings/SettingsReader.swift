@@ -23,7 +23,7 @@ struct NodeSettings: Sendable {
     var caRotation = CARotation()
     /// The keys that the site has published for its latest rotation; `nil` in a local copy.
     var rotationKeys: RotationKeys?
-    /// Why `join` and `rotationKeys` could not be decrypted.
+    /// Why the bootstrap Secret could not be decrypted.
     var credentialProblem: String?
     /// Whether the kernel must be in FIPS mode.
     var requiresFIPS = false
@@ -52,7 +52,8 @@ struct SettingsReader: Sendable {
     ///
     /// - Parameter isExact: Whether to fail as `unavailable` rather than use the settings of another revision.
     func node(for state: HostState, isExact: Bool = false) async throws -> NodeSettings? {
-        let fresh = try await fetch(state)
+        var problem: HostFailure?
+        let fresh = try await fetch(state) { problem = $0 }
         var history = SettingsHistory()
         var copy: HostSettings?
         do {
@@ -63,22 +64,16 @@ struct SettingsReader: Sendable {
             guard fresh != nil else { throw error }
         }
         let own = fresh?.settings ?? copy
+        if let problem, own == nil { throw problem }
         guard let settings = own ?? history.last else { return nil }
         if own == nil, isExact { throw Self.missing(state) }
         if history.last == nil { try requireOverlay(of: settings) }
         // Parse the settings first: unusable ones must not replace a copy.
         var node = try nodeSettings(settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
         if node.specification.podCIDR.contains(",") { node.specification.secondAddress = try await secondAddress() }
-        do {
-            if let encrypted = fresh?.secret {
-                let secret = try await decrypt(encrypted)
-                node.join = try secret.document("join").map { try JoinMaterial(json: $0) }
-                node.rotationKeys = secret.document("rotation").flatMap(RotationKeys.init(json:))
-            }
-        } catch let error as StatusError where error.reason != .invalid {
-            // Most tasks need neither.
-            node.credentialProblem = "no control-plane host provides this host's credentials: \(error.message)"
-        }
+        node.join = try fresh?.secret.document("join").map { try JoinMaterial(json: $0) }
+        node.rotationKeys = fresh?.secret.document("rotation").flatMap(RotationKeys.init(json:))
+        node.credentialProblem = problem?.message
         guard own != nil else { return node }
         node.site = SiteTrial.Revision(
             name: state.revision, shared: settings.site, own: settings.ownSite,
@@ -196,7 +191,9 @@ struct SettingsReader: Sendable {
 
     /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used. The
     /// material for joining contains keys, so it is never saved.
-    private func fetch(_ state: HostState) async throws -> (settings: HostSettings, secret: Secret)? {
+    private func fetch(
+        _ state: HostState, ifEncrypted: (HostFailure) -> Void = { _ in }
+    ) async throws -> (settings: HostSettings, secret: Secret)? {
         guard let owner = await owner() else { return nil }
         do {
             let key = ClusterRevision.key(namespace: owner.namespace, name: state.revision)
@@ -204,6 +201,9 @@ struct SettingsReader: Sendable {
             try owner.revisionKey?.check(revision, as: key)
             let (base, secret) = try await bootstrap(of: revision.clusterName, from: owner.client, in: owner.namespace)
             return base.updated(to: revision, of: configuration.name, secret: secret).map { ($0, secret) }
+        } catch let failure as HostFailure {
+            ifEncrypted(failure)
+            return nil
         } catch let error as StatusError where error.isTransient || error.reason == .notFound {
             return nil
         }
@@ -213,7 +213,12 @@ struct SettingsReader: Sendable {
         of cluster: String, from client: any ResourceClient, in namespace: String
     ) async throws -> (settings: HostSettings, secret: Secret) {
         let name = ObjectName.bootstrapSecret(ObjectName.machine(configuration.name, of: cluster))
-        let secret = Secret(try await client.get(Secret.key(namespace: namespace, name: name)))
+        var secret = Secret(try await client.get(Secret.key(namespace: namespace, name: name)))
+        do {
+            secret = try await decrypt(secret)
+        } catch let error as StatusError {
+            throw HostFailure(.unavailable, "no control-plane host decrypts this host's settings: \(error.message)")
+        }
         guard let settings = HostSettings(in: secret) else {
             throw StatusError(.invalid, "the bootstrap Secret \(name) has no entry `value` with JSON in base64")
         }

@@ -21,6 +21,8 @@ public struct SiteAccess: Sendable {
     public let assignedHub = Observed<HubAssignment?>(nil)
     /// The certificate from the hub that the site has rejected, because only one of them has moved to another hub.
     let rejectedCertificate = Observed<[UInt8]>([])
+    /// The bootstrap Secret that another host has last decrypted for this one.
+    let decryptedBootstrap = Observed<Secret?>(nil)
     private let project: String
     private let kubeconfigs: KubeconfigReader
 
@@ -137,7 +139,7 @@ public struct SiteAccess: Sendable {
             let url = "https://\(SocketEndpoint(host: server.host, port: SiteDirectory.peerPort))\(path)"
             do {
                 let response = try await client.send(
-                    HTTPRequest(method, url, body: body, timeout: .seconds(15)), limit: 1 << 20)
+                    HTTPRequest(method, url, body: body, timeout: .seconds(15)), limit: 2 << 20)
                 if response.status == 200 { return response.body }
                 _ = try response.document(from: url)
             } catch let error as StatusError {

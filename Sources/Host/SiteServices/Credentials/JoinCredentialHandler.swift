@@ -6,7 +6,7 @@ import HubSync
 import PKI
 public import ResourceClient
 
-/// Gives a host the encrypted entries of its own bootstrap Secret in plain text, on a control-plane host.
+/// Gives a host the entries of its own bootstrap Secret in plain text, on a control-plane host.
 ///
 ///     GET /credentials   {ENTRY: BASE64}, with the certificate of the host's agent
 public struct JoinCredentialHandler: RequestHandler {
@@ -48,7 +48,7 @@ public struct JoinCredentialHandler: RequestHandler {
             case let name = ObjectName.bootstrapSecret(ObjectName.machine(user.name, of: cluster.name)),
             let secret = try await site.find(Secret.self, namespace: namespace, name: name)
         else { throw refusal }
-        return secret.encodedData.filter { ReservedNamespace.credentialEntries.contains($0.key) }
+        return secret.encodedData
     }
 }
 
@@ -57,16 +57,28 @@ extension SiteAccess {
     ///
     /// - Throws: The error of the last control-plane host, if none provides them.
     public func decrypted(bootstrap secret: Secret) async throws -> Secret {
-        let values = ReservedNamespace.credentialEntries.compactMap { secret.encodedData[$0].flatMap(Base64.decode) }
-        guard values.contains(where: ValueCipher.isEncrypted) else { return secret }
+        guard secret.encodedData.values.compactMap(Base64.decode).contains(where: ValueCipher.isEncrypted) else {
+            return secret
+        }
+        if let known = decryptedBootstrap.value, known.uid == secret.uid,
+            known.resourceVersion == secret.resourceVersion
+        {
+            return known
+        }
         let own = try? await SecretEncryption(files: effects.files).loaded(
             ReservedNamespace.stored(Unstructured(secret)))
         if let own, Secret(own).encodedData.count == secret.encodedData.count { return Secret(own) }
-        guard let identity = try await peerIdentity() else { return secret }
+        guard let identity = try await peerIdentity() else {
+            throw StatusError(.serviceUnavailable, "the site's CA is not known yet")
+        }
         let body = try await sendToPeers("GET", JoinCredentialHandler.path, as: identity)
-        let entries = try JSONValue(parsing: body).stringMap
         var decrypted = secret
-        for entry in ReservedNamespace.credentialEntries { decrypted.encodedData[entry] = entries?[entry] }
+        decrypted.encodedData = (try? JSONValue(parsing: body))?.stringMap ?? [:]
+        // The Secret has just changed, or the other host lacks the key of a rotation.
+        guard Set(decrypted.encodedData.keys) == Set(secret.encodedData.keys) else {
+            throw StatusError(.serviceUnavailable, "the response has other entries than \(secret.name)")
+        }
+        decryptedBootstrap.change { [decrypted] in $0 = decrypted }
         return decrypted
     }
 }

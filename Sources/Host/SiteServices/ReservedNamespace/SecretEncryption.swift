@@ -50,11 +50,8 @@ struct SecretEncryption: ObjectMapping {
 
     /// Includes the annotations, where `kubectl apply` and other tools keep a copy of the data.
     private static func paths(in secret: Unstructured) -> [[String]] {
-        let isBootstrap = secret.controllerReference?.groupKind == HostConfig.groupKind
-        let entries = Secret(secret).encodedData.keys.filter {
-            !isBootstrap || ReservedNamespace.credentialEntries.contains($0)
-        }
-        return entries.map { ["data", $0] } + secret.annotations.keys.map { ["metadata", "annotations", $0] }
+        Secret(secret).encodedData.keys.map { ["data", $0] }
+            + secret.annotations.keys.map { ["metadata", "annotations", $0] }
     }
 
     private static func name(of path: [String], in secret: Unstructured) -> String {

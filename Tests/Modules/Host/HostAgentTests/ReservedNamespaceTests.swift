@@ -26,7 +26,7 @@ struct ReservedNamespaceTests {
         var secret = Unstructured(Self.bootstrap(of: "a"))
         secret.annotations["kubectl.kubernetes.io/last-applied-configuration"] = #"{"rotation":"a2V5"}"#
         var stored = try await Self.encryption(1).stored(secret)
-        #expect(!stored.json.encodedText.contains("\"a2V5"))
+        #expect(!stored.json.encodedText.contains("\"a2V5") && stored.json["data", "value"] != "e30=")
         #expect(try await Self.encryption(2, 1).loaded(stored) == secret)
         #expect(try await Secret(Self.encryption(2).loaded(stored)).encodedData.isEmpty)
         stored.name = "other"
@@ -52,7 +52,7 @@ struct ReservedNamespaceTests {
         let handler = JoinCredentialHandler(others: NoOtherPaths(), namespace: linked.namespace) { site }
         let agents = [JoinCredentialHandler.agentGroup]
         #expect(
-            try await handler.entries(for: UserInfo(name: "a", groups: agents)) == ["join": "YQ==", "rotation": "a2V5"])
+            try await handler.entries(for: UserInfo(name: "a", groups: agents)) == Self.bootstrap(of: "a").encodedData)
         for (name, groups) in [("a", []), ("stolen", agents), ("stranger", agents)] {
             await #expect(throws: StatusError.self) {
                 try await handler.entries(for: UserInfo(name: name, groups: groups))

@@ -63,6 +63,17 @@ struct SettingsReaderTests {
             owner: { (client, "default", key) })
     }
 
+    @Test("While nobody decrypts its Secret, a host uses only the copy of the same revision, and says why")
+    func reportsEncryptedSettings() async throws {
+        var reader = try reader(FakeOwner())
+        _ = try await reader.node(for: Self.state("edge-1"))
+        reader.decrypt = { _ in throw StatusError(.serviceUnavailable, "port 7444 is closed") }
+        let node = try await reader.node(for: Self.state("edge-1"))
+        #expect(stage(node) == "edge-1" && node?.credentialProblem?.hasSuffix("port 7444 is closed") == true)
+        await #expect(throws: HostFailure.self) { try await reader.node(for: Self.state("edge-2")) }
+        await #expect(throws: HostFailure.self) { try await reader.fetchAccess() }
+    }
+
     /// Returns the revision whose stages the host has.
     private func stage(_ node: NodeSettings?) -> String? {
         node?.stages.profile?["network"]?.arrayValue?.first?["name"]?.stringValue
