@@ -104,7 +104,7 @@ NEEDS.fencing := redfish
 $(foreach name,local-ui local-cluster local-operations appliance on-call virtual-machines,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
-    $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade,$(SCENARIO)),previous-programs))
+    $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade%,$(SCENARIO)),previous-programs))
 
 e2e: $(E2E_STEPS) ## scenarios on real Kubernetes; SCENARIO=NAME runs one, and SCENARIO=--list lists them
 ifeq ($(SCENARIO),--list)

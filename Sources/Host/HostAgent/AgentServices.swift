@@ -166,6 +166,7 @@ struct AgentServices: Sendable {
             SharedKeysController(executor: executor),
             KubernetesImageController(executor: executor) { [link] in await link.report?.running },
             AgentImageController(executor: executor, damaged: facts.agent.damagedImage) { [link] in await link.report },
+            FallbackAgentController(executor: executor, facts: facts) { [link] in await link.report },
             SiteFinder(registration: registration, hub: hub, directory: directory, access: access, logger: logger),
             PivotImporter(
                 registration: registration, configuration: configuration, hub: hub, machine: link, access: access,

@@ -105,6 +105,13 @@ def lab_files() -> dict[str, str]:
     return own | {"etc/containerd/config.toml": _containerd_configuration()}
 
 
+def _add_libraries(tree: Path, program: Path):
+    """Unlike a release, a debug build needs the libraries of the Swift toolchain."""
+    for library in re.findall(r"=> /(\S+)", run("ldd", program)):
+        if not os.path.lexists(tree / library):
+            run("install", "-D", f"/{library}", tree / library)
+
+
 def write_plain_root(tree: Path, files: dict[str, str], recipe: str):
     """Writes a Debian with these files, and with Corbel's programs in /root, as after a download."""
     run("cp", "--archive", roots.root(recipe), tree)
@@ -113,9 +120,7 @@ def write_plain_root(tree: Path, files: dict[str, str], recipe: str):
         _replace(tree / path, text)
     for name, program in [("corbel", CORBEL), ("corbel-agent", agent())]:
         run("strip", "-o", tree / "root" / name, program)
-        for library in re.findall(r"=> /(\S+)", run("ldd", program)):
-            if not os.path.lexists(tree / library):
-                run("install", "-D", f"/{library}", tree / library)
+        _add_libraries(tree, program)
     (tree / "usr/lib/modules").mkdir(exist_ok=True)
     run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", tree / "etc/resolv.conf")
     run("chroot", tree, "systemctl", "enable", "systemd-networkd", "systemd-resolved")
@@ -151,6 +156,8 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool, 
             _replace(tree / "usr/lib/systemd/system/corbel-hub.service.d/20-broken.conf", BROKEN_HUB)
         elif broken:
             _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
+        if release:
+            _add_libraries(tree, agent())
         if isolated:
             _replace(tree / "usr/lib/systemd/system/corbel-agent.service.d/20-isolated.conf", ISOLATED_AGENT)
         if hub:
@@ -162,7 +169,7 @@ def _system(version: str, broken: bool, recipe: str, hub: bool, isolated: bool, 
     inputs = [LAB_FILES, program, root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
     inputs += [ISOLATED_AGENT] if isolated else []
     if release:
-        return System(*_build("previous-systems", version, prepare, inputs, builder=release / "corbel"))
+        return System(*_build("previous-systems", version, prepare, [*inputs, agent()], builder=release / "corbel"))
     return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
 

@@ -75,7 +75,9 @@ extension HostStateMachine {
 
     func selectAgent(_ progress: TaskProgress) -> [HostAction.Operation] {
         let wanted = progress.task.target?.agentDigest
-        guard let slot = progress.newSlot, !progress.task.parameters.isFallback, wanted != world?.agent.imageOfOtherSlot
+        // The slot may have got another agent since this one has started.
+        guard let slot = progress.newSlot, !progress.task.parameters.isFallback,
+            world?.agent.canBeReplaced == true
         else { return [] }
         return [.agent(.select(digest: wanted, for: slot))]
     }

@@ -172,6 +172,12 @@ public struct SiteAccess: Sendable {
         try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig).certificate
     }
 
+    /// Whether this is a control-plane host of a site that uses the reserved namespace.
+    public func mayLeadInReservedNamespace() async throws -> Bool {
+        guard let site = try await unmappedAdministrator() else { return false }
+        return try await directory.usesReservedNamespace(at: site)
+    }
+
     /// Whether this host has the administrator's kubeconfig.
     public func isControlPlaneHost() async throws -> Bool {
         try await effects.files.exists(effects.files.nodeLayout().adminKubeconfig)

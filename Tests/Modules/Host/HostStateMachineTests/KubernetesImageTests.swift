@@ -37,7 +37,7 @@ struct KubernetesImageTests {
     private func expectedSteps(_ change: Change) -> (beforeGate: [String], afterGate: [String]) {
         let upgrade = ["snapshotDatastore before-r2", Self.upgrade]
         let trial = ["selectKubernetes B", "reboot", "configure r2", "commit"]
-        let system = ["downloadImage", "writeSlot B", "prepareKubernetes"]
+        let system = ["downloadImage", "writeSlot B", "agent select", "prepareKubernetes"]
         return switch change {
         case .kubernetes, .systemIsBooted: (["downloadKubernetes", "prepareKubernetes"], upgrade + ["configure r2"])
         case .system: (system, trial)
@@ -100,7 +100,8 @@ struct KubernetesImageTests {
         #expect(run(&world)?.phase == .done)
         #expect(
             steps(of: world) == [
-                "downloadKubernetes", "downloadImage", "writeSlot B", "selectKubernetes B", "reboot", "bootstrap",
+                "downloadKubernetes", "downloadImage", "writeSlot B", "agent select", "selectKubernetes B", "reboot",
+                "bootstrap",
                 "commit",
             ])
     }

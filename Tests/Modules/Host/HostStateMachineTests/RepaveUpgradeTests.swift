@@ -26,7 +26,8 @@ struct RepaveUpgradeTests {
         world.spec.task?.gate = .prepare
         world.boot()
         world.run { $0.status?.phase == .prepared }
-        #expect(steps(of: world, from: "downloadImage") == ["downloadImage", "writeSlot B", "prepareSlot"])
+        #expect(
+            steps(of: world, from: "downloadImage") == ["downloadImage", "writeSlot B", "agent select", "prepareSlot"])
         var spec = world.spec
         spec.task?.gate = .proceed
         world.assign(spec)

@@ -32,7 +32,7 @@ def prepare(directory: Path):
 
 def run(test: Scenario):
     lab = test.lab
-    hosts = start_previous_release(test)
+    hosts = start_previous_release(test, 4)
     members, spare = hosts[:3], hosts[3]
     test.create_cluster([control_plane(members)])
     checks.expect_spread(test)
@@ -68,12 +68,12 @@ def run(test: Scenario):
     trust_another_key(test, hosts)
 
 
-def start_previous_release(test: Scenario) -> list[Host]:
+def start_previous_release(test: Scenario, count: int) -> list[Host]:
     lab, system = test.lab, systems.system(FIRST_VERSION, release=PREVIOUS)
     lab.hub.program = PREVIOUS / "corbel"
     lab.start_hub(system=system)
     test.say(lab.hub.corbel("version").replace("\n", "; "))
-    hosts = [lab.add_host(system, trusted_key=systems.signing_key().with_suffix(".pub")) for _ in range(4)]
+    hosts = [lab.add_host(system, trusted_key=systems.signing_key().with_suffix(".pub")) for _ in range(count)]
     test.expect("the hosts register", lambda: (len(lab.registered_hosts()) == len(hosts), ""))
     return hosts
 
@@ -190,7 +190,9 @@ def trust_another_key(test: Scenario, hosts: list[Host]):
     findings = test.expect_forecast(update).get("findings", [])
     is_blocked = any(finding["reason"] == "ImageNotTrusted" for finding in findings)
     test.check("the plan blocks an agent that a stranger has signed", is_blocked, findings)
-    lab.hub.attempt("host", "replace-image-key", "--old", systems.signing_key(), "--new", key)
+    replace = ["host", "replace-image-key", "--old", systems.signing_key(), "--new", key]
+    checks.check_refused(test, "a key is not withdrawn from a cluster unasked", lab.hub.attempt(*replace), CLUSTER)
+    lab.hub.attempt(*replace, "--yes")
 
     def is_safe():
         plan = json.loads(lab.hub.attempt("plan", CLUSTER, "-o", "json").stdout)["clusters"][0]
