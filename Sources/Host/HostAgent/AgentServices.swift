@@ -230,7 +230,8 @@ struct AgentServices: Sendable {
             neighbours: relay.neighbours, received: requests.receive)
         return [
             Service("hub session") { try await session.run() }, Service("hub relay", relay.run),
-            HubKeysController(hub: hub), RecoveryKeyReporter(record: record, hub: hub),
+            HubKeysController(hub: hub),
+            RecoveryKeyReporter(record: record, hub: hub, configuration: configuration, commands: effects.commands),
             Service("site requests", requests.run), InstanceReporter(namespace: registration.namespace, access: access),
             HubMoveController(
                 configuration: configuration, registration: registration, access: access, logger: logger,

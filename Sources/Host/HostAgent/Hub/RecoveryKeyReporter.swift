@@ -12,6 +12,8 @@ struct RecoveryKeyReporter: Component {
     let interval: Duration? = .seconds(86_400)
     let record: StateStore
     let hub: HubLink
+    let configuration: AgentConfiguration
+    let commands: any CommandRunner
 
     var inputs: [Input] { [Input(hub.session) { $0.cache.resyncs }, Input(hub.session) { $0.instructions != nil }] }
 
@@ -19,6 +21,14 @@ struct RecoveryKeyReporter: Component {
         guard let key = try await record.recoveryKey() else { return }
         try await hub.upload(recoveryKey: key)
         guard try await record.awaitsRecoveryKeyReceipt() else { return }
+        // A hub on the site's own hosts is locked with them, so only a key that somebody has copied from it helps.
+        if !configuration.isLocallyManaged, try await record.files.exists(record.path(of: .recoveryKeyReceipt)) {
+            let result = try await commands.run(
+                Command("/usr/lib/corbel/encrypted-data", ["drop-keys", configuration.dataDirectory]))
+            guard result.isSuccess else {
+                throw EffectError(.ioError, "cannot remove the used recovery key: \(result.failureReason)")
+            }
+        }
         try await record.files.writeDurably(
             record.path(of: .recoveryKeyReceipt), StateStore.receipt(of: key), mode: 0o600)
     }

@@ -1,6 +1,7 @@
 """An encrypted worker gets another TPM, is recovered with its data, and is erased. It needs QEMU and swtpm."""
 
 import json
+import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -58,6 +59,8 @@ def run(test: Scenario):
         emulated.type_line(key.upper().replace("-", " "), until="The key is right")
         expect_text("the TPM has a new key")
         run_pod(test, "reader", f"grep {NOTE} /data/note")
+        test.expect("the used recovery key no longer opens the disk", lambda: (not opens(disk, key), ""), 900)
+        test.check("the hub's new one does", opens(disk, hub.corbel("host", "recovery-key", NAME).strip()))
         erase = ["host", "erase", NAME, "--confirm", NAME]
         checks.check_refused(test, "a member is not erased", hub.attempt(*erase), "in use by EdgeCluster")
         boot = status("bootID")
@@ -67,11 +70,22 @@ def run(test: Scenario):
         test.expect("it is free", lambda: ("consumerRef" not in hub.api.get(HOST)["spec"], ""), 900)
         hub.corbel(*erase, timeout=900)
         expect_text("CORBEL HAS ERASED")
-    start = json.loads(execute("sfdisk", "--json", disk))["partitiontable"]["partitions"][3]["start"] * 512
-    with open(disk, "rb") as file:
-        file.seek(start)
-        test.check("the header is gone, so the recovery key opens nothing", not any(file.read(32 << 20)))
+    test.check("the header is gone, so no recovery key opens anything", not any(header(disk)))
     disk.unlink()
+
+
+def header(disk: Path) -> bytes:
+    """Returns the start of the data partition."""
+    with open(disk, "rb") as file:
+        file.seek(json.loads(execute("sfdisk", "--json", disk))["partitiontable"]["partitions"][3]["start"] * 512)
+        return file.read(32 << 20)
+
+
+def opens(disk: Path, key: str) -> bool:
+    copy = disk.with_suffix(".header")
+    copy.write_bytes(header(disk))
+    command = ["cryptsetup", "open", "--test-passphrase", "--disable-external-tokens", "--key-file=-", copy]
+    return subprocess.run(command, input=key.encode(), capture_output=True).returncode == 0
 
 
 @contextmanager
