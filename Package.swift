@@ -490,7 +490,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig", "ContentStore",
                 "Etcd", "HubSync", "Identity", "KubeClient", "Providers", "Registry", "RegistryClient",
-                "ResourceClient", logging,
+                "ResourceClient", "Packs", "Workers", cryptoExtras, logging,
             ]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
         tests("Architecture/ArchitectureTests", ["CorbelAPI"]),

@@ -73,10 +73,17 @@ public struct KubeClient: ResourceClient {
         return String(repairing: response.body)
     }
 
+    /// The most pages of a list.
+    private static let pageLimit = 4000
+
     public func list(_ kind: GroupKind, _ options: ListOptions) async throws -> ResourceList {
         let definition = try await definition(of: kind)
-        let list = try await call(
-            "GET", Self.path(of: definition, options.namespace), query: Self.query(options))
+        // Callers follow a list to its end, so the token that they get counts its pages.
+        let position = options.continueToken.split(separator: " ", maxSplits: 1)
+        let page = position.first.flatMap { Int($0) } ?? 0
+        var options = options
+        options.continueToken = String(position.last ?? "")
+        let list = try await call("GET", Self.path(of: definition, options.namespace), query: Self.query(options))
         // In Kubernetes' responses, the items of a list have no type of their own. Views rely on it.
         let items = (list["items"]?.arrayValue ?? []).map { item in
             var item = item
@@ -85,12 +92,12 @@ public struct KubeClient: ResourceClient {
             return Unstructured(json: item)
         }
         let next = list["metadata", "continue"]?.stringValue ?? ""
-        guard next.isEmpty || next != options.continueToken else {
-            throw StatusError(.internalError, "the server repeats a page of \(definition.plural)")
+        guard next.isEmpty || next != options.continueToken && page < Self.pageLimit else {
+            throw StatusError(.internalError, "the server's list of \(definition.plural) does not end")
         }
         return ResourceList(
             items: items, resourceVersion: list["metadata", "resourceVersion"]?.stringValue ?? "",
-            continueToken: next)
+            continueToken: next.isEmpty ? "" : "\(page + 1) \(next)")
     }
 
     public func watch(

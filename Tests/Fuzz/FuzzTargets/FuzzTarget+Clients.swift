@@ -1,5 +1,6 @@
 import ContentStore
 import CorbelAPI
+import CryptoExtras
 import Effects
 import Etcd
 import HubSync
@@ -8,15 +9,20 @@ import Logging
 import OCI
 import PKI
 import RegistryClient
+import Reports
 import ResourceClient
+import Workers
 
 @testable import Identity
+@testable import Packs
 @testable import Providers
 @testable import Registry
 
 /// The clients of other servers. A sample is one response with everything that a client reads from any.
 extension FuzzTarget {
-    static let clients = [kubernetes, registry, bucket, etcd, redfish, providers, identityProvider, session]
+    static let clients = [
+        kubernetes, registry, charts, bucket, etcd, redfish, providers, gcp, identityProvider, session, workloads,
+    ]
 
     private static let url = "https://a.example"
     private static let keys = ["AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"]
@@ -67,6 +73,16 @@ extension FuzzTarget {
         _ = try? await client.manifests(from: root, in: repository)
     }
 
+    private static let charts = client(
+        "helm", "200\n\nentries:\n  a:\n  - {version: 1.0.0, urls: [a.tgz, 'oci://a.example/a:1'], digest: b}",
+        "302\nlocation: ../a\n\n"
+    ) { server in
+        let spec = PackRegistry(json: ["spec": ["url": .string(url)]])
+        let registry = ExternalRegistry(spec, credentials: nil, http: server, workers: .inProcess)
+        let chart = PackReference(json: ["name": "a", "version": "1.0.0"])
+        _ = try? await registry.draft(of: chart, known: registry.catalog())
+    }
+
     private static let bucket = client(
         "bucket",
         """
@@ -112,6 +128,23 @@ extension FuzzTarget {
         _ = HubMessage(json: try JSONValue(parsing: $0))?.line
     }
 
+    /// What the console derives from a site's objects.
+    private static let workloads = FuzzTarget(name: "workloads-client") {
+        let sample = """
+            [{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"uid":"1","generation":1},"spec":{"replicas":1},
+            "status":{"replicas":2,"readyReplicas":1,"updatedReplicas":1,"observedGeneration":1}},
+            {"apiVersion":"v1","kind":"Pod","metadata":{"uid":"2","ownerReferences":[{"uid":"1","controller":true}]},
+            "status":{"containerStatuses":[{"restartCount":9223372036854775807},{"restartCount":1,"ready":true}]}}]
+            """
+        return [Array(sample.utf8)]
+    } parse: {
+        let objects = (try JSONValue(parsing: $0).arrayValue ?? []).map { Unstructured(json: $0) }
+        for row in WorkloadTree(objects).rows(from: objects) {
+            _ = WorkloadState(of: row.object)
+            _ = Pod(json: row.object.json).restarts
+        }
+    }
+
     private static let redfish = client(
         "redfish",
         "200\n\n" + #"{"Members":[{"@odata.id":"/a"}],"PowerState":"Off","VirtualMedia":{"@odata.id":"/b"},"#
@@ -122,6 +155,18 @@ extension FuzzTarget {
         let client = try Redfish(bmc, credentials: login, time: server) { _ in server }
         try? await client.ejectImage()
         try? await client.setPower(on: false)
+    }
+
+    private static let accountKey = try? _RSA.Signing.PrivateKey(keySize: .bits2048).pemRepresentation
+
+    private static let gcp = client(
+        "gcp", "200\n\n" + #"{"access_token":"a","items":[{"name":"b","status":"RUNNING"}],"nextPageToken":"$"}"#
+    ) { server in
+        let provider = GCPProvider(
+            settings: InfrastructureSpec(json: [:]),
+            key: ["token_uri": .string(url), "private_key": .string(accountKey ?? "")],
+            client: ProviderClient(identity: ClientIdentity()) { _, _ in server }, time: server)
+        if let found = try? await provider.find(owner: "a").first { try? await provider.delete(found) }
     }
 
     private static let providers = client(

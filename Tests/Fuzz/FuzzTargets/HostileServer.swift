@@ -10,7 +10,8 @@ final class HostileServer: HTTPClient, TimeSource {
     private let response: HTTPResponse
     private let state = Mutex((requests: 0, uptime: Duration.zero))
 
-    /// - Parameter bytes: The status, a header in each further line, an empty line, and the body.
+    /// - Parameter bytes: The status, a header in each further line, an empty line, and the body, in which `$`
+    ///   stands for the number of the request.
     init(_ bytes: [UInt8]) {
         let parts = bytes.split(separator: [0x0A, 0x0A], maxSplits: 1, omittingEmptySubsequences: false)
         let lines = String(repairing: parts.first ?? []).split(separator: "\n")
@@ -22,11 +23,13 @@ final class HostileServer: HTTPClient, TimeSource {
     }
 
     func send(_ request: HTTPRequest, limit: Int) throws -> HTTPResponse {
-        state.withLock { state in
+        let number = state.withLock { state in
             state.requests += 1
             precondition(state.requests <= Self.requestLimit, "the client never stops requesting \(request.url)")
+            return state.requests
         }
-        return response
+        let body = response.body.flatMap { $0 == UInt8(ascii: "$") ? Array("\(number)".utf8) : [$0] }
+        return HTTPResponse(status: response.status, headers: response.headers, body: body)
     }
 
     func open(_ request: HTTPRequest) throws -> HTTPStream {

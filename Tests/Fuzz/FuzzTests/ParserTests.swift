@@ -4,6 +4,12 @@ import Testing
 
 @Suite("A short, fixed run of the parsers' fuzzers")
 struct ParserTests {
+    @Test("A list ends although each of its pages names another")
+    func endsEndlessList() async throws {
+        let target = try #require(FuzzTarget.all.first { $0.name == "kubernetes-client" })
+        try await target.parse(Array(("200\n\n" + #"{"metadata":{"continue":"$"}}"#).utf8))
+    }
+
     @Test("No mutation of a valid input makes a parser trap", arguments: FuzzTarget.all)
     func survivesMutations(target: FuzzTarget) async throws {
         let pieces = ["", "-", "0", "9223372036854775807", "[", "{", "\"", "\\", "\n", "\0", "\u{301}", "\u{10FFFF}"]
