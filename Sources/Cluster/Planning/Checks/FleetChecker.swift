@@ -26,16 +26,32 @@ public struct FleetChecker: Sendable {
         let snapshots = Dictionary(grouping: try await client.list(EtcdSnapshot.self, namespace: namespace)) {
             EdgeCluster.key(namespace: $0.namespace, name: $0.clusterName)
         }
-        let groups = clusters.filter { name == nil || $0.name == name }.map { cluster in
+        var groups: [CheckGroup] = []
+        for cluster in clusters where name == nil || cluster.name == name {
             var group = ClusterChecks(cluster: cluster, hosts: hosts[cluster.namespace] ?? [], now: now).group
             group.checks += (snapshots[cluster.key] ?? []).compactMap(Self.problem(of:))
-            return group
+            // The revisions of a whole fleet would take too long to read.
+            if name != nil { group.checks += try await unpinnedImages(of: cluster) }
+            groups.append(group)
         }
         guard let name else {
             return [CheckGroup(name: "clusters", checks: [FleetChecks.clusters(groups.count, in: namespace)])] + groups
         }
         guard !groups.isEmpty else { throw UserFacingError.noCluster(name, in: namespace ?? "") }
         return groups
+    }
+
+    private func unpinnedImages(of cluster: EdgeCluster) async throws -> [CheckResult] {
+        guard let name = cluster.currentRevision,
+            let revision = try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name),
+            revision.imageDigests == nil,
+            let image = revision.layers.map(\.images).joined().first(where: { !$0.contains("@") })
+        else { return [] }
+        return [
+            .warning(
+                "container images are pinned by digest", "whoever may push \(image) changes it without an approval",
+                hint: "set pack.content.pinImages to true in the Kubernetes layer's values, which restarts the pods")
+        ]
     }
 
     private static func problem(of snapshot: EtcdSnapshot) -> CheckResult? {

@@ -31,6 +31,9 @@ extension Host {
         @Option(help: ArgumentHelp("The private key that takes its place.", valueName: "file"), completion: .file())
         var new: String
 
+        @Flag(name: .shortAndLong, help: "Do not ask for confirmation if clusters use these hosts.")
+        var yes = false
+
         func run(in context: CommandContext) async throws -> Int32 {
             guard let signer = try await context.signer(old), let next = try await context.signer(new)?.verifier,
                 try signer.verifier != next
@@ -47,6 +50,7 @@ extension Host {
                 let hosts = all.filter {
                     !$0.isRevoked && $0.inventory.imageKeys.contains(withdrawn.keyID)
                 }
+                try await confirm(for: hosts, context)
                 let known = try await client.imageKeys(of: project)
                 if try known.contains(withdrawn.pem.text) {
                     try await client.addImageKey(next.pem.text, replacing: withdrawn.pem.text, to: project)
@@ -63,6 +67,17 @@ extension Host {
                 rows.isEmpty ? "no host trusts the old key\n" : TextTable(["Trusts the old key", "State"], rows).text
             context.terminal.writeResult(options.output.render(["pending": JSONValue(pending.map(\.name))], text: text))
             return pending.isEmpty ? 0 : 1
+        }
+
+        private func confirm(for hosts: [EdgeHost], _ context: CommandContext) async throws {
+            let clusters = Set(hosts.compactMap { $0.consumerCluster }).sorted()
+            guard !clusters.isEmpty, !yes else { return }
+            context.progress.event(
+                "until they run images with the new signature, these clusters can neither add a host, nor replace one "
+                    + "with a spare, nor revert to an older image: \(clusters.joined(separator: ", "))")
+            guard context.terminal.isInteractive, try await context.confirm("Withdraw the key?") else {
+                throw UserFacingError("nothing was changed", hint: "build those images first, and then pass --yes")
+            }
         }
     }
 }

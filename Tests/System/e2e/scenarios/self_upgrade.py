@@ -92,6 +92,7 @@ def upgrade_hub(test: Scenario, hosts: list[Host]):
         "the cluster passes its check", lambda: ("Result: passed" in hub.corbel("cluster", "check", CLUSTER), "")
     )
     test.check("the new hub proposes no update by itself", not test.lab.updates())
+    test.check("it advises to pin the container images", "pinImages" in hub.corbel("cluster", "check", CLUSTER))
 
 
 def refuse_unsigned_agent(test: Scenario, hosts: list[Host]):
