@@ -29,6 +29,7 @@ public enum ReservedNamespace {
 
     /// An admission policy and its binding. Deleting the namespace would delete the Cluster, and so reset all hosts.
     /// An agent of 0.1.0, which is known by its field manager, would lead with Secrets that it cannot read.
+    /// A snapshot that a user requests elsewhere would never be taken.
     public static var policy: [Unstructured] {
         let rules: JSONValue = [
             [
@@ -39,6 +40,10 @@ public enum ReservedNamespace {
                 "apiGroups": [.string(lease.kind.group)], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE"],
                 "resources": ["leases"], "resourceNames": [.string(lease.name)],
             ],
+            [
+                "apiGroups": [.string(APIGroup.corbel)], "apiVersions": ["*"], "operations": ["CREATE"],
+                "resources": [.string(EtcdSnapshot.definition.plural)],
+            ],
         ]
         let validations: JSONValue = [
             [
@@ -48,6 +53,10 @@ public enum ReservedNamespace {
             [
                 "expression": #"request.?options.?fieldManager.orValue("") != "leader-election""#,
                 "reason": "Forbidden", "message": "an agent of Corbel 0.1.0 cannot lead this site; update the agent",
+            ],
+            [
+                "expression": .string(#"request.kind.kind != "EtcdSnapshot" || request.namespace == "\#(name)""#),
+                "message": .string("metadata.namespace: the site takes only the snapshots in \(name)"),
             ],
         ]
         return Unstructured.admissionPolicy(

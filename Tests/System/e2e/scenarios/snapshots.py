@@ -9,11 +9,12 @@ import subprocess
 from contextlib import contextmanager
 
 from corbel_dev.lab.api import field, name
-from corbel_dev.lab.lab import CLUSTER, control_plane, edge_cluster
+from corbel_dev.lab.lab import CLUSTER, SITE_NAMESPACE, control_plane, edge_cluster, resource
 from corbel_dev.lab.network import HUB_ADDRESS
 from corbel_dev.lab.shell import run as run_program
 
 from ..scenario import Scenario
+from .revoke import expect_refused
 
 IS_SMALL = True
 ON_REQUEST = True
@@ -57,19 +58,14 @@ def run(test: Scenario):
 
     lab.hub.kill()
     offline = f"{CLUSTER}.offline"
-    lab.site.kubectl(
-        "create",
-        "-f",
-        "-",
-        input=json.dumps(
-            {
-                "apiVersion": "corbel.dev/v1alpha1",
-                "kind": "EtcdSnapshot",
-                "metadata": {"name": offline, "namespace": "default"},
-                "spec": {"clusterName": CLUSTER},
-            }
-        ),
-    )
+
+    def request(namespace: str):
+        snapshot = resource("EtcdSnapshot", offline, {"clusterName": CLUSTER})
+        snapshot["metadata"]["namespace"] = namespace
+        lab.site.kubectl("create", "-f", "-", input=json.dumps(snapshot))
+
+    expect_refused(test, "the site refuses a snapshot in another namespace", lambda: request("default"), SITE_NAMESPACE)
+    request(SITE_NAMESPACE)
     expect_state(test, "the site takes a snapshot without the hub", lab.site, offline, "Taken")
     lab.hub.start()
     expect_state(test, "it reaches the hub when that is back", lab.hub.api, offline, "Stored")
@@ -89,6 +85,8 @@ def use_bucket(test: Scenario, hosts):
     lab.hub.corbel("snapshot", "create", CLUSTER, "--name", "remote", "--timeout", "3m")
     test.check("a snapshot goes to the bucket", f"edge/default/{remote}/" in listing(), listing())
     check_archive(test, remote, own_key)
+    attempt = ["age", "--decrypt", "--identity", hub_key(test), lab.directory / f"{remote}.tar.gz.age"]
+    test.check("the hub's key does not open it", b"no identity" in subprocess.run(attempt, capture_output=True).stderr)
     for each in [remote, f"{CLUSTER}.first"]:
         lab.hub.corbel("snapshot", "delete", each, "--yes", "--timeout", "2m")
         test.check(f"deleting {each} removes it from the site", each not in states(lab.site), states(lab.site))
