@@ -8,6 +8,8 @@ from corbel_dev.lab.lab import CLUSTER, CORBEL_API
 
 from .. import checks, processes
 from ..scenario import Scenario
+from .revoke import MACHINES, Thief, expect_refused
+from .site_operations import HOST_CERTIFICATE, HOST_KEY
 
 IS_SMALL = True
 
@@ -30,6 +32,9 @@ def there_and_back(test: Scenario, first: Hub, second: Hub):
     hosts = control, worker = test.start_hosts(2)
     test.create_cluster(checks.pools(control, [worker]))
     checks.expect_spread(test)
+    former = Thief(test, control, "former", worker.run("cat", HOST_CERTIFICATE) + "\n" + worker.run("cat", HOST_KEY))
+    machine = f"{MACHINES}/{CLUSTER}-{worker.name}"
+    test.check("the site admits a certificate of the first hub", "spec" in former.read(machine))
     second.start()
     revision, pods, before = lab.cluster()["status"]["currentRevision"], containers(test), processes.Snapshot(hosts)
 
@@ -45,6 +50,8 @@ def there_and_back(test: Scenario, first: Hub, second: Hub):
     expect_followed(test, worker)
     test.expect_green()
     expect_revision(test, revision)
+
+    expect_refused(test, "the CA of the first hub admits nobody any more", lambda: former.read(machine), "logged in")
 
     test.say("back to the first hub, which still has what the cluster has left there")
     first.start()
