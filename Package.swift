@@ -127,6 +127,7 @@ let package = Package(
     targets: [
         module("Core/APICore", settings: optimised),
         .systemLibrary(name: "CCompression", path: "Sources/Core/CCompression"),
+        module("Core/Components", ["CorbelAPI", "Effects", logging]),
         module("Core/CorbelAPI", ["APICore"], settings: optimised),
         module("Core/Daemon", ["APICore", "Effects", "EffectsLinux", logging, serviceLifecycle]),
         module("Core/Digests", ["APICore", crypto]),
@@ -240,7 +241,6 @@ let package = Package(
                 "ClusterControllers", "Providers", "Revisions", logging,
             ]),
 
-        module("Host/AgentRuntime", ["CorbelAPI", "Effects", logging]),
         module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
         module(
             "Host/CloudConfigRunner",
@@ -251,7 +251,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", "HTTPServer", "ResourceClient",
                 "ContentStore",
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
-                "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
+                "Components", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
                 logging,
             ]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Etcd", "Distributions", "HostStateMachine"]),
@@ -261,7 +261,7 @@ let package = Package(
             [
                 "CorbelAPI", "APICore", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "KubeClient", "ResourceClient", "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "Snapshots",
-                "ClusterControllers", "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig",
+                "ClusterControllers", "Disruption", "HubSync", "Revisions", "Components", "CloudConfig",
                 "CloudConfigRunner", "ContentDistribution", "Datastores", "Distributions", "HostBackups",
                 "HostInstaller", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs", "LocalUI",
                 "NetworkInstall", "Providers", "RegistryClient", "SiteServices", logging,
@@ -270,7 +270,7 @@ let package = Package(
             "Host/HostBackups",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "ResourceClient", "ContentStore", "OCI",
-                "RegistryClient", "Snapshots", "ClusterControllers", "Disruption", "Revisions", "AgentRuntime",
+                "RegistryClient", "Snapshots", "ClusterControllers", "Disruption", "Revisions", "Components",
                 "Datastores", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
                 logging,
             ]),
@@ -296,7 +296,7 @@ let package = Package(
             "Host/HubConnection",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "KubeClient", "ResourceClient", "Snapshots",
-                "HubSync", "AgentRuntime", "HostStateMachine", "HostStorage", logging,
+                "HubSync", "Components", "HostStateMachine", "HostStorage", logging,
             ]),
         module(
             "Host/ImageBuilder",
@@ -341,7 +341,7 @@ let package = Package(
             "Host/LocalHubs",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "KubeClient", "ResourceClient",
-                "WebUI", "Bundles", "Disruption", "HubSync", "AgentRuntime", "CloudConfig", "Distributions", "HostDisk",
+                "WebUI", "Bundles", "Disruption", "HubSync", "Components", "CloudConfig", "Distributions", "HostDisk",
                 "HostStateMachine", "HostStorage", "HubConnection", "LocalUI", logging,
             ]),
         module(
@@ -349,7 +349,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
                 "HTTPServer", "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Providers",
-                "Provisioning", "Revisions", "AgentRuntime", "Distributions", "HostStateMachine", "HostStorage",
+                "Provisioning", "Revisions", "Components", "Distributions", "HostStateMachine", "HostStorage",
                 "HubConnection", logging,
             ]),
         module(
@@ -494,6 +494,7 @@ let package = Package(
             ]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
         tests("Architecture/ArchitectureTests", ["CorbelAPI"]),
+        tests("Modules/Core/ComponentsTests", ["CorbelAPI", "Effects", "Components", "TestSupport", logging]),
         tests("Modules/Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
         tests("Modules/Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
         tests("Modules/Core/DigestsTests", ["Digests"]),
@@ -626,13 +627,12 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "WebUI", "Bundles",
                 "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers",
-                "Disruption", "HubSync", "Revisions", "AgentRuntime", "CloudConfig", "CloudConfigRunner",
+                "Disruption", "HubSync", "Revisions", "Components", "CloudConfig", "CloudConfigRunner",
                 "ContentDistribution", "Datastores", "Distributions", "HostAgent", "HostBackups", "HostDisk",
                 "HostInstaller", "HostLinux", "HostStateMachine", "HostStorage", "HubConnection", "LocalHubs",
                 "LocalUI", "SiteServices", "HostRegistration", "Simulator", "TestImages", "TestKubernetes",
                 "TestSupport", logging,
             ]),
-        tests("Modules/Host/AgentRuntimeTests", ["CorbelAPI", "Effects", "AgentRuntime", "TestSupport", logging]),
         tests(
             "Modules/Host/HostDiskTests",
             ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
@@ -666,7 +666,7 @@ let package = Package(
             "Modules/Hub/HostRegistrationTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "HubSync", "Revisions", "AgentRuntime", "HostAgent", "HostStorage",
+                "ResourceClient", "ResourceStore", "HubSync", "Revisions", "Components", "HostAgent", "HostStorage",
                 "HubConnection", "History", "HostRegistration", "SiteGateway", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(

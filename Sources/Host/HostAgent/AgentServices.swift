@@ -1,7 +1,7 @@
 import APIServer
-import AgentRuntime
 import CloudConfigRunner
 import ClusterControllers
+import Components
 import ContentDistribution
 import CorbelAPI
 import Effects

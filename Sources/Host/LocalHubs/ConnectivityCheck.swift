@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 public import CorbelAPI
 import Effects
 public import HostStorage

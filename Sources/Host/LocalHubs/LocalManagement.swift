@@ -1,4 +1,4 @@
-public import AgentRuntime
+public import Components
 public import CorbelAPI
 public import Effects
 public import HostStorage

@@ -1,5 +1,5 @@
-import AgentRuntime
 import CloudConfig
+import Components
 import CorbelAPI
 public import Effects
 import HostStorage

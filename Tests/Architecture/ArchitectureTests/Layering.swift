@@ -66,7 +66,7 @@ extension Layering {
             pure("CorbelAPI", and: ["Synchronization"]),
             pure("APICore"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
             shell("Daemon", and: ["Glibc"]), shell("Effects"), shell("EffectsLinux", and: ["Glibc", "Dispatch"]),
-            shell("Networking", and: ["Glibc"]), shell("PKI"),
+            shell("Networking", and: ["Glibc"]), shell("PKI"), shell("Components"),
 
             pure("APIMachinery"), pure("ControlLoop"),
             shell("APIServer"), shell("ControllerRuntime"), shell("HTTPServer", and: ["Glibc"]), shell("KubeClient"),
@@ -83,7 +83,7 @@ extension Layering {
             shell("Operations"), shell("Planning"), shell("Providers"), shell("Provisioning"),
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
-            shell("AgentRuntime"), shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"),
+            shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"),
             shell("ImageBuilder"), shell("LocalUI"), shell("HostStorage"), shell("HubConnection"),
             shell("SiteServices"),
             shell("ContentDistribution"), shell("HostBackups"), shell("CloudConfigRunner"), shell("LocalHubs"),

@@ -1,6 +1,6 @@
 import APIMachinery
-import AgentRuntime
 public import CloudConfigRunner
+import Components
 import CorbelAPI
 import Datastores
 import Distributions

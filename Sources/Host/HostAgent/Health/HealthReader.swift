@@ -1,6 +1,6 @@
-import AgentRuntime
 import CloudConfigRunner
 import ClusterControllers
+import Components
 import CorbelAPI
 import Datastores
 import Distributions

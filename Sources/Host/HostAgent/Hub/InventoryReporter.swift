@@ -1,6 +1,6 @@
 import APIMachinery
-import AgentRuntime
 import CloudConfigRunner
+import Components
 import ContentDistribution
 import CorbelAPI
 import Effects

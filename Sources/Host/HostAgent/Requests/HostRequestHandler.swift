@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 import ControlLoop
 import CorbelAPI
 import Datastores

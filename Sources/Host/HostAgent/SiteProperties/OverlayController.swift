@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 import CorbelAPI
 import Effects
 import HostStateMachine

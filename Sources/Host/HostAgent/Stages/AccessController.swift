@@ -1,5 +1,5 @@
-import AgentRuntime
 import CloudConfigRunner
+import Components
 import CorbelAPI
 
 /// Ends the access of the users and SSH keys that the cluster's spec no longer gives. That is the only change that

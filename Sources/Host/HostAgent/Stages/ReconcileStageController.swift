@@ -1,5 +1,5 @@
-import AgentRuntime
 import CloudConfigRunner
+import Components
 import HostStorage
 
 /// Runs the `reconcile` stage once an hour. A host without a cluster also runs it at once, since it applies no

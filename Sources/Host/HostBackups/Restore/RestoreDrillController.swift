@@ -1,5 +1,5 @@
 import APIMachinery
-public import AgentRuntime
+public import Components
 import CorbelAPI
 import Effects
 import HostStateMachine

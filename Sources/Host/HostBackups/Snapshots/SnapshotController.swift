@@ -1,5 +1,5 @@
-public import AgentRuntime
 import ClusterControllers
+public import Components
 public import CorbelAPI
 import Datastores
 import Distributions

@@ -1,4 +1,4 @@
-public import AgentRuntime
+public import Components
 import CorbelAPI
 import Effects
 

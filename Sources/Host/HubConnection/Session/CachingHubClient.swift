@@ -1,5 +1,5 @@
 public import APIMachinery
-import AgentRuntime
+import Components
 public import CorbelAPI
 import Effects
 import HubSync

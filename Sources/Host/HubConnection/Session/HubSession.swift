@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 public import CorbelAPI
 public import Effects
 import HostStateMachine

@@ -1,4 +1,4 @@
-public import AgentRuntime
+public import Components
 public import Effects
 
 /// Probes `/readyz` of the site's API servers, for the balancer. An API server without its datastore member still

@@ -1,4 +1,4 @@
-public import AgentRuntime
+public import Components
 public import CorbelAPI
 import Distributions
 public import Effects

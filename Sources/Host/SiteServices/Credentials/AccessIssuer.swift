@@ -1,5 +1,5 @@
 import APIMachinery
-import AgentRuntime
+import Components
 import CorbelAPI
 import Effects
 import HubConnection

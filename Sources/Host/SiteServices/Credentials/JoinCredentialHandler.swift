@@ -1,4 +1,5 @@
 public import APIServer
+import Components
 public import CorbelAPI
 import Effects
 import HostStorage

@@ -1,6 +1,6 @@
 import APIMachinery
-public import AgentRuntime
 import ClusterControllers
+public import Components
 public import CorbelAPI
 import Effects
 import Logging

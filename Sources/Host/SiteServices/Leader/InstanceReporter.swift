@@ -1,5 +1,5 @@
-public import AgentRuntime
 import ClusterControllers
+public import Components
 import CorbelAPI
 import Effects
 import HubConnection

@@ -1,4 +1,4 @@
-public import AgentRuntime
+public import Components
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI

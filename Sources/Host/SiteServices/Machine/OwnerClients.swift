@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 public import HubConnection
 import HubSync
 public import ResourceClient

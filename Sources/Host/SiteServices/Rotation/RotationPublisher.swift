@@ -1,5 +1,5 @@
-import AgentRuntime
 import ClusterControllers
+import Components
 import CorbelAPI
 import Distributions
 import Effects

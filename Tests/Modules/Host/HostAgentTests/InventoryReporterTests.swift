@@ -1,4 +1,4 @@
-import AgentRuntime
+import Components
 import ContentDistribution
 import CorbelAPI
 import Effects

@@ -1,5 +1,5 @@
-import AgentRuntime
 import Bundles
+import Components
 import CorbelAPI
 import Effects
 import EffectsLinux

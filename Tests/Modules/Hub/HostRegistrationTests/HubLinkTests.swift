@@ -1,5 +1,5 @@
 import APIServer
-import AgentRuntime
+import Components
 import CorbelAPI
 import Effects
 import EffectsLinux

@@ -4,7 +4,7 @@ import Logging
 import TestSupport
 import Testing
 
-@testable import AgentRuntime
+@testable import Components
 
 @Suite("The runtime of the agent's components", .timeLimit(.minutes(1)))
 struct ComponentRuntimeTests {
