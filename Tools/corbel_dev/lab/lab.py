@@ -22,7 +22,7 @@ CLUSTER = "shop-1"
 PACKS = Path(__file__).with_name("packs")
 PROFILE = "lab"
 FIRST_VERSION = "1.0.0"
-# The collection of each of Corbel's kinds is below this path, at the hub and at the site.
+# The collection of each of Corbel's kinds is below this path at the hub.
 CORBEL_API = "/apis/corbel.dev/v1alpha1/namespaces/default"
 # Where a site has Corbel's objects.
 SITE_NAMESPACE = "corbel-system"

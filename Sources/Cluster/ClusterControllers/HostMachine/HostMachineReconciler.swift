@@ -200,7 +200,9 @@ public struct HostMachineReconciler: Reconciler {
 
     /// Returns where to find the cluster's Machines. Users read the message at the hub, which has none after the pivot.
     private func locationHint(_ scope: ClusterScope) -> String {
-        scope.isSelfHosted ? " at the site (`corbel cluster kubeconfig \(scope.name) -n \(scope.hubNamespace)`)" : ""
+        guard scope.isSelfHosted else { return "" }
+        return " in the site's namespace \(scope.namespace) "
+            + "(`corbel cluster kubeconfig \(scope.name) -n \(scope.hubNamespace)`)"
     }
 
     /// Whether resetting the host stops this API server, so that the end of the reset could not be observed here.

@@ -93,7 +93,7 @@ struct BootstrapAttemptTests {
         snapshot.insert(Unstructured(host))
         let waits = HostMachineReconciler(term: LeadershipTerm(transitions: 1))
             .reconcile(host.key, in: snapshot, now: world.now).waits
-        let end = "is set to 2 at the site (`corbel cluster kubeconfig edge -n site`)"
+        let end = "is set to 2 in the site's namespace site (`corbel cluster kubeconfig edge -n site`)"
         #expect(waits.first?.unblockedBy.hasSuffix(end) == true, "\(waits)")
     }
 }

@@ -4,14 +4,14 @@ import json
 
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, health
+from corbel_dev.lab.lab import CLUSTER, CORBEL_API, SITE_NAMESPACE, health
 
 from .. import checks, etcd, recovery
 from ..scenario import PROVISIONING, Scenario
 
 IS_SMALL = True
 VOLUME = "/var/lib/longhorn/replica"
-INVENTORIES = "/api/v1/namespaces/default/configmaps?labelSelector=corbel.dev/layer"
+INVENTORIES = f"/api/v1/namespaces/{SITE_NAMESPACE}/configmaps?labelSelector=corbel.dev/layer"
 
 
 def run(test: Scenario):
@@ -27,6 +27,7 @@ def run(test: Scenario):
     token = lab.site.kubectl("-n", recovery.NAMESPACE, "create", "token", "default").strip()
     worker.run("install", "-D", "/etc/hostname", VOLUME)
     layers = layer_identities(test)
+    test.require("the layers have inventories", bool(lab.site.items(INVENTORIES)))
     snapshot = recovery.take_snapshot(test)
     test.roll_out(test.propose(lab.change("1.0.1", web={"values": "greeting: Open late"})))
 
