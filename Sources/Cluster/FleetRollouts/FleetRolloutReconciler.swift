@@ -41,7 +41,9 @@ public struct FleetRolloutReconciler: Reconciler {
             stored.phase != .completed, !stored.isDeleting, let waves = RolloutWaves(stored.waveSizes)
         else { return .done }
         var (rollout, decision) = (stored, Decision())
-        var (wait, due) = (Wait?.none, [ClusterUpdate]())
+        var wait: Wait?
+        var due: [ClusterUpdate] = []
+        var approved: [ClusterUpdate] = []
         if let names = stored.updates {
             let failed = stored.entries.filter { $0.state == .failed }
             let failures = [String: String](failed.map { ($0.update, $0.message) }) { first, _ in first }
@@ -52,6 +54,7 @@ public struct FleetRolloutReconciler: Reconciler {
             }
             wait = advance(&rollout, plan, watchedSince: snapshot.watchedSince, now: now)
             if wait == nil { due = plan.due }
+            approved = members.compactMap(\.update).filter { $0.isApproved && !$0.isFinal && !$0.isRestored }
         } else {
             wait = select(for: &rollout, in: snapshot, now: now)
         }
@@ -62,12 +65,34 @@ public struct FleetRolloutReconciler: Reconciler {
             let message = wait?.message ?? rollout.progressText
             decision.recordEvent(EventDraft(about: rollout, level, reason: rollout.phase.rawValue, message: message))
         }
+        for update in approved { decision.update(held(update, by: rollout, in: snapshot), from: update) }
         let approver = "\(stored.approvedBy ?? "an unknown user") (FleetRollout \(stored.name))"
         for update in due {
             decision.update(
                 update.approved(by: approver, allowsDowntime: stored.allowsDowntime, now: now), from: update)
         }
         return Outcome(decision.mutations, waits: wait.map { [$0] } ?? [], requeueAfter: Self.interval)
+    }
+
+    /// Returns an approved update, paused while the rollout is stopped. One that has started continues, since half an
+    /// update is no state to stay in. Each stop pauses an update once, so that a user can resume it.
+    private func held(_ stored: ClusterUpdate, by rollout: FleetRollout, in snapshot: Snapshot) -> ClusterUpdate {
+        var update = stored
+        let holder = update.annotation(RolloutAction.holdAnnotation)
+        if rollout.phase == .halted || rollout.phase == .paused, update.startedAt == nil {
+            guard holder == nil, !update.isAborted,
+                !update.isPaused || update.annotation(QuarantineReconciler.pauseAnnotation) != nil
+            else { return update }
+            update.isPaused = true
+            update.annotations[RolloutAction.holdAnnotation] = rollout.name
+        } else if holder == rollout.name {
+            // A quarantine takes the pause over.
+            let quarantine = snapshot.quarantine(of: update)
+            update.isPaused = quarantine != nil
+            update.annotations[QuarantineReconciler.pauseAnnotation] = quarantine?.name
+            update.annotations[RolloutAction.holdAnnotation] = nil
+        }
+        return update
     }
 
     /// Records the progress, and starts the next wave or completes the rollout if that is due.

@@ -16,7 +16,7 @@ public struct QuarantineReconciler: Reconciler {
     /// How many clusters or free hosts must report a rollback. One may have bad hardware, or be compromised.
     private static let reporterThreshold = 2
     /// Marks an update that this reconciler has paused, and may therefore resume.
-    private static let pauseAnnotation = "corbel.dev/paused-by-quarantine"
+    static let pauseAnnotation = "corbel.dev/paused-by-quarantine"
 
     public let primary: GroupKind
     public var name: String { "\(primary.kind.lowercased())-quarantine" }
@@ -60,7 +60,7 @@ public struct QuarantineReconciler: Reconciler {
             update.isPaused = true
             update.annotations[Self.pauseAnnotation] = quarantine.name
         } else if update.annotation(Self.pauseAnnotation) != nil {
-            update.isPaused = false
+            update.isPaused = update.annotation(RolloutAction.holdAnnotation) != nil
             update.annotations[Self.pauseAnnotation] = nil
         }
         return update

@@ -23,7 +23,10 @@ public struct AlertReconciler: Reconciler {
         let logs = WatchedKind(AlertLog.groupKind, predicate: .spec) { log, _ in
             [EdgeCluster.key(namespace: log.namespace, name: log.name)]
         }
-        return [updates, hosts, logs]
+        let rollouts = WatchedKind(FleetRollout.groupKind, predicate: phase) { rollout, snapshot in
+            FleetRollout(rollout).announcingCluster(in: snapshot).map { [$0] } ?? []
+        }
+        return [updates, hosts, logs, rollouts]
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
@@ -38,7 +41,10 @@ public struct AlertReconciler: Reconciler {
         recorder.record(ClusterProblems(of: cluster, in: snapshot, now: now), cluster.healthPolicy)
         let updates = Set(cluster.openUpdates).union(recorder.log.announcedUpdates.keys).sorted()
             .compactMap { snapshot.get(ClusterUpdate.self, namespace: key.namespace, name: $0) }
-        recorder.record(updates.sorted { $0.order < $1.order }, open: cluster.openUpdates)
+        let stopped = snapshot.list(FleetRollout.self, namespace: key.namespace).filter {
+            ($0.phase == .halted || $0.phase == .paused) && $0.announcingCluster(in: snapshot) == key
+        }
+        recorder.record(updates.sorted { $0.order < $1.order }, open: cluster.openUpdates, stopped: stopped)
 
         var (log, decision) = (recorder.log, Decision())
         log.clusterLabels = cluster.labels
@@ -60,5 +66,13 @@ public struct AlertReconciler: Reconciler {
         }
         decision.updateStatus(recorder.log, from: stored)
         return Outcome(decision.mutations, requeueAfter: (last + AlertLog.deliveryPeriod) - now)
+    }
+}
+
+extension FleetRollout {
+    /// The cluster whose log has the rollout's events. With all of them, a receiver would get each event many times.
+    fileprivate func announcingCluster(in snapshot: Snapshot) -> ObjectKey? {
+        self.updates?.lazy.map { EdgeCluster.key(namespace: namespace, name: ObjectName.cluster(ofRevision: $0)) }
+            .first { snapshot[$0]?.isDeleting == false }
     }
 }

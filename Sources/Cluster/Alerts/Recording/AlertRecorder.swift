@@ -84,14 +84,20 @@ struct AlertRecorder {
 
     // MARK: Updates
 
-    /// Announces the updates whose phase or attempt is new, and forgets those that are no longer open.
-    mutating func record(_ updates: [ClusterUpdate], open: [String]) {
+    /// Announces the updates whose phase or attempt is new, and forgets those that are no longer open. Likewise
+    /// for the fleet rollouts that have stopped.
+    mutating func record(_ updates: [ClusterUpdate], open: [String], stopped: [FleetRollout]) {
         var announced: [String: String] = [:]
         for update in updates {
             let mark = "\(update.phase.rawValue)/\(update.attempt)"
             let needsNobody = update.phase == .pendingApproval && update.isApproved
             if log.announcedUpdates[update.name] != mark, !needsNobody { append(ClusterNotification(about: update)) }
             if !update.isFinal || open.contains(update.name) { announced[update.name] = mark }
+        }
+        for rollout in stopped {
+            let key = "fleetrollout/\(rollout.name)"
+            announced[key] = rollout.phase.rawValue
+            if log.announcedUpdates[key] != announced[key] { append(ClusterNotification(about: rollout)) }
         }
         log.announcedUpdates = announced
     }
@@ -114,6 +120,15 @@ extension ClusterNotification {
         self.severity = alert.severity
         self.message = alert.message
         self.since = alert.since
+    }
+
+    fileprivate init(about rollout: FleetRollout) {
+        self.init(json: [:])
+        self.state = .event
+        self.name = "FleetRollout\(rollout.phase.rawValue)"
+        self.severity = rollout.phase == .halted ? .warning : .info
+        let cause = rollout.waits.first?.message ?? "no reason was reported"
+        self.message = "the fleet rollout \(rollout.name) starts no further updates: \(cause)".asNotificationText
     }
 
     fileprivate init(about update: ClusterUpdate) {

@@ -4,7 +4,7 @@ public import CorbelAPI
 public enum FleetAction: String, Sendable, CaseIterable {
     /// Approves the wave that waits for it.
     case approve
-    /// Stops approving updates. Those that are approved continue.
+    /// Stops approving updates, and holds the approved ones that have not started.
     case pause
     /// Ends a pause, accepts the failures so far, and has a failed query evaluated again.
     case resume

@@ -10,12 +10,18 @@ public enum RolloutAction: String, Sendable, CaseIterable {
     /// Ends the update early and leaves the cluster in a sound state.
     case abort
 
+    /// Names the fleet rollout that has paused an update. The update stays paused if that rollout is deleted.
+    public static let holdAnnotation = "corbel.dev/paused-by-rollout"
+
     /// Returns the merge patch that requests the action, or `nil` if it is already requested or does not apply.
     public func patch(_ update: ClusterUpdate) -> JSONValue? {
         var patch = ClusterUpdate(json: [:])
         switch self {
         case .pause:
-            guard !update.isPaused else { return nil }
+            let isHeld = update.annotation(Self.holdAnnotation) != nil
+            guard !update.isPaused || isHeld else { return nil }
+            // The pause is the user's from now on, so the fleet rollout does not end it.
+            if isHeld { patch.json["metadata", "annotations"] = [Self.holdAnnotation: .null] }
             patch.isPaused = true
         case .abort:
             guard !update.isAborted else { return nil }

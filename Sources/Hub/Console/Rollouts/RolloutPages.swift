@@ -134,7 +134,8 @@ enum RolloutPages {
         let rollout = try await context.read(FleetRollout.self)
         return RemovalPage(
             title: "Delete the rollout \(rollout.name)", section: .rollouts, back: link(rollout),
-            consequences: ["Approved updates continue. The others keep waiting for approval."], form: context.form)
+            consequences: ["Approved updates continue, unless they are paused. The others keep waiting for approval."],
+            form: context.form)
     }
 
     private static func delete(_ context: PageContext) async throws -> Submission {

@@ -164,7 +164,7 @@ struct FleetCommand: ParsableCommand {
 
     struct Pause: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Approve no further updates. Those that are approved continue.",
+            abstract: "Start no further updates. Those that have started continue.",
             discussion: "  corbel fleet pause spring")
 
         @OptionGroup var target: Target

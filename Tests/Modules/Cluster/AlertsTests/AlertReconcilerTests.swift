@@ -50,6 +50,20 @@ import Testing
         (.restoreDrillFailed, "RestoreDrillFailed"), (.certificateExpired, "CertificateExpired"),
     ]
 
+    @Test("Each stop of a fleet rollout is announced once, by the first of its clusters", arguments: [true, false])
+    func announcesRollout(isFirst: Bool) {
+        var world = World()
+        var rollout = FleetRollout(namespace: "north", name: "spring")
+        rollout.namedUpdates = [isFirst ? "deleted-1-2-b" : "kiosk-1-2-b", "shop-1-2-b"]
+        for phase in [FleetRollout.Phase.progressing, .halted, .halted, .progressing, .halted, .paused] {
+            rollout.phase = phase
+            world.others = [Unstructured(rollout), Unstructured(EdgeCluster(namespace: "north", name: "kiosk"))]
+            world.settle()
+        }
+        let names = (world.log?.notifications ?? []).map { $0.name }
+        #expect(names == (isFirst ? ["FleetRolloutHalted", "FleetRolloutHalted", "FleetRolloutPaused"] : []))
+    }
+
     @Test("A lasting problem fires once with its cause, and is resolved once", arguments: alerts)
     func firesAndResolves(reason: HealthStatus.Reason, name: String) {
         var world = World()

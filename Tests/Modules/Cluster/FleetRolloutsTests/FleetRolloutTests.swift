@@ -69,6 +69,47 @@ struct FleetRolloutTests {
         #expect(steps == ["a Halted", "a Halted", "ab UpdateInProgress"])
     }
 
+    @Test("A halt or a pause holds the updates that have not started", arguments: [true, false])
+    func holdsApprovedUpdates(isHalt: Bool) {
+        var fleet = TestFleet(["a", "b", "c", "d", "e"], spec: ["waves": "100%"])
+        func paused() -> String {
+            fleet.run()
+            return fleet.snapshot.list(ClusterUpdate.self).filter { $0.isPaused }.map { $0.clusterName }.joined()
+        }
+        #expect(paused() == "")
+        fleet[update: "a"].status = ["phase": isHalt ? "Halted" : "Progressing", "startedAt": "1970-01-01T00:00:00Z"]
+        fleet[update: "b"].isPaused = true
+        fleet[cluster: "e"].status["health"] = try? JSONValue(parsing: Self.unreachable)
+        fleet.rollout.isPaused = !isHalt
+        #expect(paused() == "bcde")
+        fleet[update: "c"].isPaused = false
+        #expect(paused() == "bde")
+        // The site has started before it has heard of the pause.
+        fleet[update: "e"].startedAt = fleet.now
+        #expect(paused() == "bd")
+        let takeover = RolloutAction.pause.patch(fleet[update: "d"])
+        #expect(takeover?["metadata", "annotations"] == [RolloutAction.holdAnnotation: .null])
+        fleet.rollout.isPaused = false
+        fleet.rollout.maxFailures = 1
+        #expect(paused() == "b")
+    }
+
+    @Test("An update stays paused until both its rollout and a quarantine let it go", arguments: [true, false])
+    func sharesPauseWithQuarantine(resumesFirst: Bool) {
+        var fleet = TestFleet()
+        fleet.run()
+        var quarantine = ImageQuarantine(namespace: "shops", name: "bad")
+        quarantine.image = TestFleet.image
+        let steps = [(true, true), (!resumesFirst, resumesFirst), (false, false)].map { isPaused, isQuarantined in
+            fleet.rollout.isPaused = isPaused
+            quarantine.isReleased = !isQuarantined
+            fleet.snapshot.insert(Unstructured(quarantine))
+            fleet.run()
+            return fleet[update: "a"].isPaused
+        }
+        #expect(steps == [true, true, false])
+    }
+
     @Test(
         "The spec holds a wave",
         arguments: [
