@@ -9,6 +9,7 @@ import Revisions
 ///     PendingApproval   the spec changes                              Superseded (by the hub)
 ///     Progressing       every host is done, the layers stay ready     Completed
 ///     Progressing       the layers fail, see `LayerRollout`           Halted; with `revertLayers`, they roll back
+///     Progressing       a system pod stays unready at the end         Halted
 ///     Progressing       a host fails or rolls back, a drain times out Halted
 ///     Progressing       a host cannot run the Kubernetes version      Halted, before any host is disrupted
 ///     Progressing       spec.paused                                   Paused: hosts in progress finish, none starts
@@ -304,6 +305,15 @@ public struct ClusterUpdateReconciler: Reconciler {
             let previous =
                 mayRevert && context.scope.updatePolicy.revertsLayers ? context.scope.edgeCluster?.currentRevision : nil
             return status.haltForLayers(message, pod, revertingTo: previous, now: context.now)
+        }
+        if let unready = RolloutGates(context: context, hosts: context.hosts).systemPodBlockingCompletion {
+            let recorded = context.update.waits.first { $0.reason == .systemPodNotReady }?.since
+            let since = recorded?.notBefore(context.scope.snapshot.watchedSince, now: context.now) ?? context.now
+            if context.now - since >= context.scope.updatePolicy.layerTimeout {
+                return status.halt(reason: .layerFailed, message: unready.message, now: context.now)
+            }
+            decision.requeue(after: LayerRollout.interval)
+            return decision.wait(context.wait(for: unready, so: "the update is not complete"))
         }
         if var edgeCluster = context.scope.edgeCluster, edgeCluster.currentRevision != context.target.name {
             let before = edgeCluster

@@ -123,15 +123,24 @@ struct RolloutGates {
     /// Waits for the system pods on other hosts. The host's own do not count, because its update may repair them. Nor
     /// do those on hosts that are down, in maintenance or being updated, whose number the budget limits.
     private func systemPods(before host: HostRollout) -> Wait? {
-        let unready = context.unreadySystemPods.first { unready in
-            guard unready.host != host.host, let other = hosts.first(where: { $0.host == unready.host }) else {
+        unreadySystemPod(except: host).map { context.wait(for: $0, so: "\(host.host) is not updated yet") }
+    }
+
+    /// No host waits for what the last one has broken, and CoreDNS is upgraded with the last control-plane host.
+    var systemPodBlockingCompletion: UnreadySystemPod? {
+        let isCurrent = scope.edgeCluster?.currentRevision == context.target.name
+        return context.update.plan.impact.touchesHosts && !isCurrent ? unreadySystemPod(except: nil) : nil
+    }
+
+    private func unreadySystemPod(except host: HostRollout?) -> UnreadySystemPod? {
+        context.unreadySystemPods.first { unready in
+            guard unready.host != host?.host, let other = hosts.first(where: { $0.host == unready.host }) else {
                 return false
             }
             // A Node that lacks only its pod network is not Ready, but has pods.
             let runsPods = other.node.map { $0.isReady || $0.awaitsNetwork } ?? false
             return runsPods && !other.isDisrupted && other.absence == nil
         }
-        return unready.map { context.wait(for: $0, so: "\(host.host) is not updated yet") }
     }
 
     /// kube-proxy has no readiness probe. Until it has synchronised, it keeps sending requests to the pods that a drain

@@ -87,6 +87,23 @@ import Testing
         #expect(world.update?.phase == .completed)
     }
 
+    @Test("An update after which CoreDNS fails does not complete, and halts", arguments: [true, false])
+    func checksAfterLastHost(recovers: Bool) {
+        var world = TestWorld.running(workers: ["w"])
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.hostPhases["w"] == "Applying" }
+        var pod = Pod.failingKubeProxy(on: "a")
+        pod.becomeCoreDNS()
+        world.site.put(pod)
+        world.run(rounds: 10)
+        #expect(world.messages(of: "SystemPodNotReady").first?.hasPrefix("the update is not complete") == true)
+        if recovers { pod.becomeReady() }
+        world.site.put(pod)
+        world.now = world.now + UpdatePolicy().layerTimeout
+        world.run(rounds: 3)
+        #expect(world.update?.phase == (recovers ? .completed : .halted))
+    }
+
     @Test("A terminated pod of a DaemonSet counts only until it is replaced")
     func ignoresReplacedPod() {
         var (old, new) = (Pod.failingKubeProxy(on: "w"), Pod.failingKubeProxy(on: "w"))
