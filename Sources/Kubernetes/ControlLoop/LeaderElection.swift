@@ -6,6 +6,10 @@ public import CorbelAPI
 /// the hosts need not agree. `now` is local, monotonic, and includes the time that a host was suspended; `wallClock`
 /// is only written to the lease.
 ///
+/// Unlike client-go, a leader counts its deadline from its last successful request, and not from the response. Terms
+/// then never overlap, but two responses in a row have to fit into one deadline. So while responses are slow, the
+/// leader writes a lease that lasts up to four times as long.
+///
 ///     state       event                          next        action
 ///     waiting     tick, attempt due              reading     read
 ///     waiting     leaseReleased                  reading     read
@@ -85,6 +89,9 @@ public struct LeaderElection: Sendable {
     private var transitions: Int?
     private var nextAttempt = Timestamp(microseconds: .min)
     private var lastRenewal = Timestamp(microseconds: 0)
+    /// The time to add to the next lease, and the time that was added to the last one that the server has stored.
+    private var wantedExtension = Duration.zero
+    private var grantedExtension = Duration.zero
     private var hasEnded = false
     private var releaseRetries = 3
     /// Whether the observed lease may be written without reading it first.
@@ -93,15 +100,19 @@ public struct LeaderElection: Sendable {
 
     public init(_ configuration: Configuration) { self.configuration = configuration }
 
+    private var renewDeadline: Duration { configuration.renewDeadline + grantedExtension }
+
     /// When the next `tick` is due.
     public var nextWake: Timestamp? {
         if hasEnded { return nil }
-        return isLeading ? min(nextAttempt, lastRenewal + configuration.renewDeadline) : nextAttempt
+        return isLeading ? min(nextAttempt, lastRenewal + renewDeadline) : nextAttempt
     }
 
     /// When the last request times out and counts as `failed`. A leader has to stop by then, and a lease that was
     /// requested that long ago starts no term.
-    public var responseDeadline: Timestamp { (isLeading ? lastRenewal : requestStarted) + configuration.renewDeadline }
+    public var responseDeadline: Timestamp {
+        isLeading ? lastRenewal + renewDeadline : requestStarted + configuration.renewDeadline + wantedExtension
+    }
 
     /// Handles an event and returns the resulting actions. `random` lies in 0..<1 and spreads the attempts of
     /// several candidates.
@@ -124,8 +135,8 @@ public struct LeaderElection: Sendable {
     }
 
     private mutating func stepDownIfOverdue(now: Timestamp) -> [Action] {
-        guard isLeading, now - lastRenewal >= configuration.renewDeadline else { return [] }
-        return stop("the lease was not renewed within \(configuration.renewDeadline.goNotation)")
+        guard isLeading, now - lastRenewal >= renewDeadline else { return [] }
+        return stop("the lease was not renewed within \(renewDeadline.goNotation)")
     }
 
     private mutating func stop(_ reason: String) -> [Action] {
@@ -140,6 +151,8 @@ public struct LeaderElection: Sendable {
         // moment a lease expires.
         nextAttempt = now + configuration.retryPeriod * (isLeading ? 1 : 1 + 0.2 * random)
         requestStarted = now
+        // More slowly than time passes, so that no write brings the expiry forward.
+        wantedExtension = max(.zero, wantedExtension - configuration.retryPeriod / 2)
         if isLeading, isObservationFresh, let observed {
             request = .writing
             return [.write(.update(Unstructured(claim(over: observed, wallClock: wallClock))))]
@@ -167,6 +180,8 @@ public struct LeaderElection: Sendable {
     }
 
     private mutating func observe(_ lease: Lease?, now: Timestamp) {
+        let latency = Duration.seconds((now - requestStarted).components.seconds)
+        wantedExtension = max(wantedExtension, min(latency * 8, configuration.leaseDuration * 3))
         // Compare the spec, not the resourceVersion: a change to the metadata is no sign of life.
         if observed?.spec != lease?.spec || observed?.uid != lease?.uid { observedAt = now }
         observed = lease
@@ -185,7 +200,8 @@ public struct LeaderElection: Sendable {
         guard lease.holder == configuration.identity else { return [] }
         // The renewal counts from its request, since the lease may have started to run for other candidates then.
         lastRenewal = requestStarted
-        guard !isLeading, now - lastRenewal < configuration.renewDeadline else { return [] }
+        grantedExtension = min(max(.zero, lease.duration - configuration.leaseDuration), wantedExtension)
+        guard !isLeading, now - lastRenewal < renewDeadline else { return [] }
         isLeading = true
         return [.startLeading(transitions: lease.transitions)]
     }
@@ -229,7 +245,7 @@ public struct LeaderElection: Sendable {
             // would repeat the terms of earlier leaders.
             claim.transitions = transitions
         }
-        claim.duration = configuration.leaseDuration
+        claim.duration = configuration.leaseDuration + wantedExtension
         claim.renewTime = wallClock
         return claim
     }

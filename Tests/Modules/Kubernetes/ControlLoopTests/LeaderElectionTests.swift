@@ -111,6 +111,31 @@ private struct LeaseServer {
         #expect(a.responseDeadline == second(22))
     }
 
+    @Test("A slow leader extends its lease, still stops before its successor starts, and later shortens it again")
+    func extendsLease() {
+        var server = LeaseServer()
+        var a = candidate("a")
+        var b = candidate("b")
+        _ = step(&a, &server, at: 0)
+        var moment: Int64 = 2
+        for latency: Int64 in [3, 6, 20, 20] {
+            let writes = a.handle(.tick, now: second(moment), wallClock: second(moment), random: 0)
+            let responses = writes.compactMap { server.respond(to: $0) }
+            #expect(step(&b, &server, at: moment) == [])
+            moment += latency
+            for response in responses { #expect(step(&a, &server, at: moment, event: response) == []) }
+        }
+        var recovered = a
+        var fastServer = server
+        for later in moment..<moment + 100 {
+            _ = step(&recovered, &fastServer, at: later)
+            _ = step(&a, &server, at: later, reachable: false)
+            _ = step(&b, &server, at: later)
+            #expect(recovered.isLeading && !(a.isLeading && b.isLeading))
+        }
+        #expect(b.isLeading && fastServer.lease?.duration == .seconds(15))
+    }
+
     @Test("A process that restarts with the same identity counts as a new leader")
     func restartStartsNewTerm() {
         var server = LeaseServer()
