@@ -4,6 +4,7 @@ import ClusterControllers
 import Components
 import ContentDistribution
 import CorbelAPI
+import Datastores
 import Effects
 import HostBackups
 import HostInstaller
@@ -189,7 +190,11 @@ struct AgentServices: Sendable {
             registration: registration, effects: effects, hub: hub, access: access, leadership: handover.leadership,
             holder: EndpointController(
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
-                directory: directory, leadership: handover.leadership, logger: logger),
+                directory: directory, leadership: handover.leadership, logger: logger,
+                lacksQuorum: {
+                    let membership = try? await effects.datastore(at: configuration.address).membership()
+                    return membership.map { $0.leader == nil } ?? false
+                }),
             layerContent: { [cache] in try await cache.layerContent($0) }, runtime: runtime, logger: logger)
         let routes = FallbackRouteController(effects: effects) { [settings] in try await settings.nodeAddresses() }
         let own: [any Component] = [

@@ -67,3 +67,11 @@ def memory(groups: list[Path]) -> int:
     files = [group / "memory.stat" for group in groups if (group / "memory.stat").exists()]
     lines = [line.split() for file in files for line in file.read_text().splitlines()]
     return sum(int(value) for name, value in lines if name in fields)
+
+
+def limit_cpu(groups: list[Path], cores: float | None):
+    """Limits the processes in these groups to a number of cores, or lifts that limit."""
+    for group in groups:
+        for file, unlimited in [("cpu.max", "max"), ("cpu.cfs_quota_us", "-1")]:
+            if (group / file).exists():
+                (group / file).write_text(str(int(cores * 100_000)) if cores else unlimited)

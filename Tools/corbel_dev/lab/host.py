@@ -76,6 +76,9 @@ class Host:
         if self._thread:
             self._thread.join()
 
+    def limit_cpu(self, cores: float | None):
+        cgroups.limit_cpu(self._groups, cores)
+
     def run(self, *words, **options) -> str:
         """Runs a command on the host as root, and returns its output."""
         # A shell waits for the command. nsenter would stop itself when the host's shutdown stops all processes, and

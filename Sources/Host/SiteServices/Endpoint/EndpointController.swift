@@ -29,10 +29,12 @@ public struct EndpointController: Sendable {
     let directory: SiteDirectory
     let leadership: SiteLeadership
     let logger: Logger
+    /// Returns whether the host's datastore member reports that it has no leader. A slow member reports nothing.
+    let lacksQuorum: @Sendable () async -> Bool
 
     public init(
         namespace: String, ownAddress: String, effects: HostEffects, directory: SiteDirectory,
-        leadership: SiteLeadership, logger: Logger
+        leadership: SiteLeadership, logger: Logger, lacksQuorum: @escaping @Sendable () async -> Bool
     ) {
         self.namespace = namespace
         self.ownAddress = ownAddress
@@ -40,6 +42,7 @@ public struct EndpointController: Sendable {
         self.directory = directory
         self.leadership = leadership
         self.logger = logger
+        self.lacksQuorum = lacksQuorum
     }
 
     private typealias Term = SiteLeadership.Term
@@ -117,19 +120,24 @@ public struct EndpointController: Sendable {
         }
     }
 
-    /// Holds an endpoint until the term ends, or the site names another one. A host that hands over continues to
-    /// serve it until its successor does.
+    /// Holds an endpoint until `EndpointPolicy` says otherwise, or the site names another one.
     private func hold(_ endpoint: SocketEndpoint, in term: Term) async throws {
         logger.notice("holding the site's endpoint", metadata: ["endpoint": "\(endpoint)"])
         try await runTogether([
             { try await forward(from: endpoint) },
             {
-                try await runTogether([
-                    { try await keepAddress(of: endpoint, in: term) },
-                    { try await untilEndpointChanges(endpoint, in: term) },
-                    { await leadership.untilChange(from: term) },
-                ])
-                try await linger(after: term)
+                var next: Term? = term
+                while let term = next {
+                    try await runTogether([
+                        { try await keepAddress(of: endpoint, in: term) },
+                        { try await untilEndpointChanges(endpoint, in: term) },
+                        { await leadership.untilChange(from: term) },
+                    ])
+                    try Task.checkCancellation()
+                    if leadership.term?.number == term.number { return }
+                    try await linger(at: endpoint, after: term)
+                    next = leadership.term
+                }
             },
         ])
     }
@@ -161,28 +169,47 @@ public struct EndpointController: Sendable {
         } while await desiredEndpoint(in: term, holding: endpoint) == endpoint
     }
 
-    /// Returns when the host has to release the address.
-    private func linger(after term: Term) async throws {
-        let (isHandingOver, end) = (leadership.isWithdrawn, effects.time.uptime)
-        @Sendable func lingers(announced: Int?) -> Bool {
-            EndpointPolicy.lingers(
-                after: term.number, isHandingOver: isHandingOver, announced: announced,
+    /// Returns when the host has to release the address, or leads again.
+    private func linger(at endpoint: SocketEndpoint, after term: Term) async throws {
+        let end = effects.time.uptime
+        // Each source may hang, which must not delay the others.
+        @Sendable func poll(every pause: Duration, announced: () async -> Int?, isCutOff: () async -> Bool) async throws
+        {
+            while await EndpointPolicy.lingers(
+                after: term.number, situation(isCutOff: isCutOff()), announced: announced(),
                 elapsed: effects.time.uptime - end)
+            {
+                try await effects.time.sleep(for: pause)
+            }
         }
-        guard lingers(announced: nil) else { return }
+        let pause = leadership.isWithdrawn ? .milliseconds(100) : Self.interval
+        let announced: @Sendable () async -> Int? = {
+            await recorded(Self.termAnnotation, in: term).flatMap { Int($0) }
+        }
+        // The lease may be out of reach, or be that of a cluster that was restored elsewhere.
+        let claimed: @Sendable () async -> Int? = {
+            if leadership.isWithdrawn { return nil }
+            return await address.isClaimed(endpoint.host) ? term.number + 1 : nil
+        }
         try await runTogether([
-            {
-                while lingers(announced: await recorded(Self.termAnnotation, in: term).flatMap { Int($0) }) {
-                    try await effects.time.sleep(for: .milliseconds(100))
-                }
-            },
-            {
-                try await effects.time.sleep(for: EndpointPolicy.successorTimeout)
-                logger.warning(
-                    "no other host has acquired the site's endpoint",
-                    metadata: ["timeout": "\(EndpointPolicy.successorTimeout.goNotation)"])
-            },
+            { try await poll(every: pause, announced: announced, isCutOff: { false }) },
+            { try await poll(every: Self.interval, announced: { nil }, isCutOff: lacksQuorum) },
+            { try await poll(every: pause, announced: claimed, isCutOff: { false }) },
+            { await leadership.untilChange(from: nil) },
         ])
+        guard leadership.term == nil, leadership.isWithdrawn,
+            effects.time.uptime - end >= EndpointPolicy.successorTimeout
+        else { return }
+        logger.warning(
+            "no other host has acquired the site's endpoint",
+            metadata: ["timeout": "\(EndpointPolicy.successorTimeout.goNotation)"])
+    }
+
+    private func situation(isCutOff: Bool) async -> EndpointPolicy.Situation {
+        if leadership.isWithdrawn { return .handsOver }
+        guard await directory.hasAPIServer() else { return .cannotServe }
+        if await directory.otherServers().isEmpty { return .isOnlyServer }
+        return isCutOff ? .cannotServe : .missedRenewal
     }
 
     /// Returns the endpoint that a leader has to hold; `nil` if there is none. While the site is unreachable, returns

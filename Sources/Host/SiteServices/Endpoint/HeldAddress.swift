@@ -38,6 +38,12 @@ public struct HeldAddress: Sendable {
         }
     }
 
+    /// Whether a neighbour is known to have the address too.
+    func isClaimed(_ address: String) async -> Bool {
+        guard let interface = try? await interface(with: ownAddress) else { return false }
+        return (try? await effects.announcer.holders(of: [address], from: nil, on: interface))?.isEmpty == false
+    }
+
     /// Adds the address to the interface that has the host's own, and announces it to the neighbours. Returns the
     /// error; `nil` on success.
     func acquire(_ address: String) async -> String? {

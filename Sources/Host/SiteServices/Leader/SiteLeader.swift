@@ -47,7 +47,12 @@ public struct SiteLeader: Sendable {
     }
 
     /// They do nothing on other than control-plane hosts.
-    public var components: [any Component] { [Service("endpoint", holder.run), Service("leader election", campaign)] }
+    public var components: [any Component] {
+        [
+            Service("endpoint", holder.run), Service("leader election", campaign),
+            LeaseMonitor(leadership: leadership, directory: access.directory, time: effects.time),
+        ]
+    }
 
     /// Takes part in the leader election if the host has an API server and has not withdrawn.
     private func campaign() async throws {
@@ -73,7 +78,10 @@ public struct SiteLeader: Sendable {
             client: try await access.candidate(), time: effects.time, random: effects.random, logger: logger)
         try await election.run(until: withdrawal) { transitions in
             leadership.startTerm(SiteLeadership.Term(number: transitions, site: access.inProject(site)))
-            defer { leadership.endTerm() }
+            defer {
+                leadership.recordLoss(at: effects.time.uptime)
+                leadership.endTerm()
+            }
             // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
             let term = LeadershipTerm(transitions: transitions)
             try await runtime.run([Service("site controllers") { try await lead(site, term) }])

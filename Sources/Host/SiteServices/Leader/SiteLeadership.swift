@@ -22,6 +22,8 @@ public final class SiteLeadership: Sendable {
         var withdrawals = 0
         /// The uptime before which the host enters no election.
         var notBefore = Duration.zero
+        /// The uptimes at which the latest terms of this election have ended. A handover ends the election too.
+        var losses: [Duration] = []
     }
 
     private let state = Observed(State())
@@ -41,11 +43,20 @@ public final class SiteLeadership: Sendable {
         }
     }
 
-    func leaveElection() { state.change { $0.election = nil } }
+    func leaveElection() {
+        state.change { state in
+            state.election = nil
+            state.losses = []
+        }
+    }
 
     func startTerm(_ term: Term) { state.change { $0.term = term } }
 
     func endTerm() { state.change { $0.term = nil } }
+
+    func recordLoss(at uptime: Duration) { state.change { $0.losses = $0.losses.suffix(9) + [uptime] } }
+
+    func losses(since uptime: Duration) -> Int { state.value.losses.count { $0 >= uptime } }
 
     /// Returns whether the host may acquire the site's endpoint, which it may only during `term`.
     func startHolding(in term: Term) -> Bool {

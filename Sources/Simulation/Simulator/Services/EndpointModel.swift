@@ -18,6 +18,8 @@ struct EndpointModel: ServiceModel {
         var handsOverSince: Timestamp?
         var downUntil: Timestamp
         var cutOffUntil: Timestamp
+        /// Until then, its requests for the lease time out, although it has a quorum.
+        var slowUntil = Timestamp(seconds: 0)
     }
 
     private var hosts: [Host]
@@ -47,7 +49,10 @@ struct EndpointModel: ServiceModel {
         }
         let victim = kind < 0.8 ? index : (index + 1) % hosts.count
         faultsUntil = max(faultsUntil, end)
-        if run.rng.bool(probability: 0.5) {
+        if kind < 0.5 {
+            run.log("\(hosts[victim].name) is overloaded")
+            hosts[victim].slowUntil = end
+        } else if run.rng.bool(probability: 0.5) {
             run.log("\(hosts[victim].name) loses its API server")
             hosts[victim].cutOffUntil = end
         } else {
@@ -64,6 +69,8 @@ struct EndpointModel: ServiceModel {
             elect(.tick, on: index, &run)
             keepAddress(on: index, &run)
         }
+        // A former leader sees its successor within a step.
+        for index in hosts.indices where hosts[index].holding?.end != nil { keepAddress(on: index, &run) }
         let holders = hosts.filter { $0.holding != nil }
         let names = holders.map(\.name)
         run.require(
@@ -75,11 +82,15 @@ struct EndpointModel: ServiceModel {
 
     private mutating func keepAddress(on index: Int, _ run: inout ServiceRun) {
         let (host, isConnected) = (hosts[index], hosts[index].cutOffUntil <= run.now)
-        if let holding = host.holding, holding.term != host.term {
+        if let term = host.term, let holding = host.holding, holding.term != term {
+            hosts[index].holding = (term, nil)
+            recorded = (Self.address, term)
+        } else if let holding = host.holding, holding.term != host.term {
             let end = holding.end ?? run.now
             hosts[index].holding?.end = end
             let lingers = EndpointPolicy.lingers(
-                after: holding.term, isHandingOver: host.handsOverSince != nil,
+                after: holding.term,
+                host.handsOverSince != nil ? .handsOver : isConnected ? .missedRenewal : .cannotServe,
                 announced: isConnected ? recorded?.term : nil, elapsed: run.now - end)
             if lingers { return }
             run.log("\(host.name) releases the virtual IP")
@@ -87,6 +98,9 @@ struct EndpointModel: ServiceModel {
             let isTaken = hosts.contains { $0.holding != nil }
             let isUndisturbed = host.handsOverSince.map { faultsUntil + .seconds(1) < $0 } ?? false
             run.require(isTaken || !isUndisturbed, "a handover leaves no gap", "no host follows \(host.name)")
+            let isOnlySlow = isConnected && host.handsOverSince == nil && run.now - end < .seconds(40)
+            run.require(
+                recorded?.term != holding.term || !isOnlySlow, "overload leaves no gap", "no host follows \(host.name)")
         }
         if host.handsOverSince != nil {
             let end = run.end(after: .seconds(5) ... .seconds(30))
@@ -102,7 +116,8 @@ struct EndpointModel: ServiceModel {
 
     private mutating func elect(_ event: LeaderElection.Event, on index: Int, _ run: inout ServiceRun) {
         let actions = hosts[index].election?.handle(event, now: run.now, wallClock: run.now, random: run.rng.fraction())
-        let failure = hosts[index].cutOffUntil > run.now ? StatusError(.timeout, "no response") : nil
+        let failure =
+            max(hosts[index].cutOffUntil, hosts[index].slowUntil) > run.now ? StatusError(.timeout, "no response") : nil
         for action in actions ?? [] {
             switch action {
             case .startLeading(let term): hosts[index].term = term

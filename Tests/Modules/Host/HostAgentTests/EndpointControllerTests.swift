@@ -17,11 +17,12 @@ struct EndpointControllerTests {
     /// Runs a holder on a host during `body`.
     private func holding(
         files: [String: String] = [:], failedDeletions: Int = 0, log: RecordedLog = RecordedLog(),
+        lacksQuorum: Bool = false,
         _ body: (TestHost) async throws -> Void
     ) async throws {
         let commands = ScriptedSite.commands(failedDeletions: failedDeletions)
         let host = try TestHost(files: files, commands: commands) { [site] in try await site.response(to: $0) }
-        let holder = host.holder(logger: log.logger)
+        let holder = host.holder(logger: log.logger, lacksQuorum: lacksQuorum)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await holder.run() }
             try await body(host)
@@ -126,6 +127,65 @@ struct EndpointControllerTests {
             try await host.passTime { host.httpClient.calls.count > before }
             host.leadership.endTerm()
             try await until { host.addressChanges == [taken, deleted] }
+        }
+    }
+
+    private func controlPlane(isAlone: Bool) -> [String: String] {
+        let known = #"{"endpoints": ["192.0.2.12:6443"], "caBundle": "pem"}"#
+        return ["/etc/kubernetes/admin.conf": "", "/var/lib/corbel/site.json": isAlone ? nil : known]
+            .compactMapValues { $0 }
+    }
+
+    @Test("A host that misses a renewal keeps the address into its next term", arguments: [(true, 120), (false, 30)])
+    func keepsAddressBetweenTerms(isAlone: Bool, seconds: Int) async throws {
+        try await holding(files: controlPlane(isAlone: isAlone), lacksQuorum: isAlone) { host in
+            start(term: 1, on: host)
+            try await until { site.lease.annotations[EndpointController.termAnnotation] == "1" }
+            let reads = host.httpClient.calls.count
+            host.leadership.endTerm()
+            try await until { host.httpClient.calls.count > reads }
+            await host.time.advance(by: .seconds(seconds), withSleepers: 3)
+            #expect(await host.time.waitForSleepers(3))
+            start(term: 2, on: host)
+            try await until { site.lease.annotations[EndpointController.termAnnotation] == "2" }
+            #expect(host.addressChanges == [taken] && host.balancer.attempts.withLock { $0.count } == 1)
+        }
+    }
+
+    @Test("It releases the address at once without a quorum, and else after a minute", arguments: [true, false])
+    func releasesAfterTerm(lacksQuorum: Bool) async throws {
+        try await holding(files: controlPlane(isAlone: false), lacksQuorum: lacksQuorum) { host in
+            start(term: 1, on: host)
+            try await until { site.lease.annotations[EndpointController.termAnnotation] == "1" }
+            site.hangs.withLock { $0 = true }
+            let end = host.time.uptime
+            host.leadership.endTerm()
+            if !lacksQuorum { try await host.passTime { host.addressChanges.count == 2 } }
+            try await until { host.addressChanges == [taken, deleted] }
+            #expect(lacksQuorum || host.time.uptime - end >= .seconds(60))
+        }
+    }
+
+    @Test("Even the only host releases the address to another, such as that of a restored cluster")
+    func yieldsToNeighbour() async throws {
+        try await holding(files: controlPlane(isAlone: true)) { host in
+            start(term: 1, on: host)
+            try await until { host.addressChanges == [taken] }
+            host.announcer.neighbours.withLock { $0 = ["192.0.2.9": ["02:99"]] }
+            host.leadership.endTerm()
+            try await until { host.addressChanges == [taken, deleted] }
+        }
+    }
+
+    @Test("Three lost leases within 15 minutes are reported")
+    func reportsLostLeases() async throws {
+        try await holding(files: controlPlane(isAlone: false)) { host in
+            let monitor = LeaseMonitor(leadership: host.leadership, directory: host.directory, time: host.time)
+            for age in [901, 600, 300, 0] {
+                try await monitor.reconcile()
+                host.leadership.recordLoss(at: host.time.uptime - .seconds(age))
+            }
+            await #expect(throws: StatusError.self) { try await monitor.reconcile() }
         }
     }
 

@@ -41,8 +41,8 @@ struct SiteHandoverTests {
         try await until { site.lease.holder != "host-1" }
         // The first three reads precede acquiring the lease, taking the address, and releasing the lease.
         try await until { host.httpClient.calls.count { $0.url.contains("/leases/") && $0.method == "GET" } >= 4 }
-        // The other sleepers are the timeouts of the handover and of that wait, and the pause before the next election.
-        try #require(await host.time.waitForSleepers(4))
+        // The others are two more checks, the handover's timeout, the lease monitor, and the pause before an election.
+        try #require(await host.time.waitForSleepers(6))
     }
 
     @Test("A leader serves the address until its successor has it, and only then reboots")

@@ -105,10 +105,10 @@ struct TestHost {
         SiteHandover(hostName: Self.name, leadership: leadership, directory: directory, time: time)
     }
 
-    func holder(logger: Logger) -> EndpointController {
+    func holder(logger: Logger, lacksQuorum: Bool = true) -> EndpointController {
         EndpointController(
             namespace: "default", ownAddress: Self.address, effects: effects, directory: directory,
-            leadership: leadership, logger: logger)
+            leadership: leadership, logger: logger, lacksQuorum: { lacksQuorum })
     }
 
     func leader() async throws -> SiteLeader {
