@@ -146,7 +146,7 @@ let package = Package(
         module("Kubernetes/APIMachinery", ["CorbelAPI"]),
         module(
             "Kubernetes/APIServer",
-            ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "ResourceStore", logging]),
+            ["CorbelAPI", "Components", "Effects", "APIMachinery", "ResourceClient", "ResourceStore", logging]),
         module("Kubernetes/ControlLoop", ["CorbelAPI"], settings: optimised),
         module(
             "Kubernetes/ControllerRuntime",
@@ -237,7 +237,8 @@ let package = Package(
         module(
             "Cluster/Provisioning",
             [
-                "CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ControllerRuntime", "ResourceClient",
+                "CorbelAPI", "Components", "Effects", "APIMachinery", "ControlLoop", "ControllerRuntime",
+                "ResourceClient",
                 "ClusterControllers", "Providers", "Revisions", logging,
             ]),
 
@@ -387,20 +388,22 @@ let package = Package(
         module(
             "Hub/Forecasts",
             [
-                "CorbelAPI", "Effects", "APIMachinery", "ControllerRuntime", "ResourceClient", "ContentStore",
+                "CorbelAPI", "Components", "Effects", "APIMachinery", "ControllerRuntime", "ResourceClient",
+                "ContentStore",
                 "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts", "ObjectChecks", "Planning", "Revisions",
                 "HostRegistration", logging,
             ]),
         module(
             "Hub/HostRegistration",
             [
-                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
+                "CorbelAPI", "Components", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "ControllerRuntime",
                 "ResourceClient", "ResourceStore", "HubSync", "Provisioning", logging,
             ]),
         module(
             "Hub/Hub",
             [
-                "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
+                "CorbelAPI", "Components", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
                 "Etcd", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore",
                 "Helm", "ImageFormat", "OCI",
@@ -413,14 +416,16 @@ let package = Package(
         module(
             "Hub/HubRegistry",
             [
-                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ResourceClient", "Bundles", "ContentStore",
+                "CorbelAPI", "Components", "Effects", "PKI", "APIMachinery", "APIServer", "ResourceClient", "Bundles",
+                "ContentStore",
                 "ImageFormat", "OCI", "Registry", "Workers", "ClusterControllers", "Revisions", "Administration",
                 "HostRegistration", logging,
             ]),
         module(
             "Hub/HubStorage",
             [
-                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIServer",
+                "CorbelAPI", "Components", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
+                "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite",
                 "ContentStore", "OCI", "Registry", "Workers", "HubSync", "Accounts", "Administration", "Console",
                 logging,
@@ -429,14 +434,16 @@ let package = Package(
         module(
             "Hub/SiteGateway",
             [
-                "CorbelAPI", "Digests", "Effects", "Networking", "APIMachinery", "APIServer", "KubeClient",
+                "CorbelAPI", "Components", "Digests", "Effects", "Networking", "APIMachinery", "APIServer",
+                "KubeClient",
                 "ResourceClient", "HubSync", "Operations", "Reports", "History", "HostRegistration", logging,
             ]),
         module("Hub/Notifications", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "Alerts", logging]),
         module(
             "Hub/Identity",
             [
-                "CorbelAPI", "Digests", "Effects", "Networking", "PKI", "APIMachinery", "APIServer", "ResourceClient",
+                "CorbelAPI", "Components", "Digests", "Effects", "Networking", "PKI", "APIMachinery", "APIServer",
+                "ResourceClient",
                 "ResourceStore", "Accounts", logging,
             ]),
 
@@ -490,7 +497,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig", "ContentStore",
                 "Etcd", "HubSync", "Identity", "KubeClient", "Providers", "Registry", "RegistryClient",
-                "ResourceClient", "Packs", "Workers", cryptoExtras, logging,
+                "ResourceClient", "Packs", "Reports", "Workers", cryptoExtras, logging,
             ]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
         tests("Architecture/ArchitectureTests", ["CorbelAPI"]),

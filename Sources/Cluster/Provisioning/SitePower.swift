@@ -1,4 +1,5 @@
 import ClusterControllers
+public import Components
 import ControlLoop
 import CorbelAPI
 public import Effects
@@ -7,8 +8,9 @@ import Providers
 public import ResourceClient
 
 /// Performs a site's `PowerOrder`s on its leader: it fences hosts, and switches on those that should join.
-public struct SitePower: Sendable {
-    private static let interval = Duration.seconds(10)
+public struct SitePower: Component {
+    public let name = "power"
+    public let interval: Duration? = .seconds(10)
     /// A management controller locks an account after a few wrong passwords.
     private static let retryDelay = Duration.seconds(60)
     private static let author = "power"
@@ -31,20 +33,7 @@ public struct SitePower: Sendable {
         self.makeClient = makeClient
     }
 
-    /// Runs until it is cancelled.
-    public func run() async throws {
-        var state = self
-        while true {
-            do {
-                try await state.pass()
-            } catch let error as StatusError {
-                logger.info("cannot read or record the power of hosts", metadata: ["error": "\(error.message)"])
-            }
-            try await time.sleep(for: Self.interval)
-        }
-    }
-
-    private mutating func pass() async throws {
+    public mutating func reconcile() async throws {
         let orders = try await orders()
         failures = failures.filter { orders.contains($0.key) }
         // The first order is that of a fence, if there is one. Each later one may come minutes after the read.

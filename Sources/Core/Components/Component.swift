@@ -1,5 +1,5 @@
-/// A part of the agent that keeps one thing as it should be. ``ComponentRuntime`` decides when it runs, repeats it
-/// after an error, and reports it if it keeps failing.
+/// A part of a program that keeps one thing as it should be. ``ComponentRuntime`` decides when it runs, repeats it
+/// after an error, and reports it if it hangs or keeps failing.
 ///
 /// A pass reads the state of the world, decides, and acts. It depends on no event, so it can be repeated at any time.
 /// Put a decision that is more than a comparison into a pure type, and what it has to remember into the component.
@@ -12,6 +12,8 @@ public protocol Component: Sendable {
     var interval: Duration? { get }
     /// The time before the first pass.
     var initialDelay: Duration { get }
+    /// How long a pass may take.
+    var deadline: PassDeadline { get }
 
     /// Makes one pass.
     mutating func reconcile() async throws
@@ -20,6 +22,7 @@ public protocol Component: Sendable {
 extension Component {
     public var inputs: [Input] { [] }
     public var initialDelay: Duration { .zero }
+    public var deadline: PassDeadline { .standard }
 }
 
 /// A value whose change starts a pass of a ``Component``.
@@ -40,6 +43,7 @@ public struct Input: Sendable {
 public struct Service: Component {
     public let name: String
     public var interval: Duration? { ComponentRuntime.retryInterval }
+    public let deadline = PassDeadline.never
     private let serve: @Sendable () async throws -> Void
 
     public init(_ name: String, _ serve: @escaping @Sendable () async throws -> Void) {

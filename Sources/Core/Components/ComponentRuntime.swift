@@ -8,10 +8,12 @@ public struct ComponentRuntime: Sendable {
     static let retryInterval = Duration.seconds(5)
     /// The same for a component that is reported as failing.
     private static let slowRetryInterval = Duration.seconds(30)
-    /// How long a pass has to last for earlier errors to count as over. The pass of a ``Service`` never succeeds.
-    static let settlingTime = Duration.seconds(60)
 
-    private let errors = Observed<[String: String]>([:])
+    /// The runtime that reports the work of ``runPeriodically(to:every:deadline:time:logger:_:)`` in the current task.
+    static var current: ComponentRuntime? { ofTask.get() }
+    private static let ofTask = TaskLocal<ComponentRuntime?>(wrappedValue: nil)
+
+    private let statuses = Observed<[String: ComponentStatus]>([:])
     private let time: any TimeSource
     private let logger: Logger
 
@@ -20,9 +22,10 @@ public struct ComponentRuntime: Sendable {
         self.logger = logger
     }
 
-    /// The first components that keep failing, by name.
+    /// The first components that hang or keep failing, by name.
     public var failures: [ComponentFailure] {
-        errors.value.sorted { $0.key < $1.key }.prefix(ComponentFailure.limit).map {
+        let errors = statuses.value.compactMapValues { $0.failure(at: time.uptime) }
+        return errors.sorted { $0.key < $1.key }.prefix(ComponentFailure.limit).map {
             ComponentFailure(name: $0.key, message: $0.value)
         }
     }
@@ -36,56 +39,55 @@ public struct ComponentRuntime: Sendable {
         throw CancellationError()
     }
 
+    /// Runs `body`, and also reports the periodic work that it starts.
+    public func adoptingPeriodicWork(of body: () async throws -> Void) async throws {
+        try await Self.ofTask.withValue(self) { try await body() }
+    }
+
     private func run(_ first: any Component) async throws {
-        var (component, status) = (first, ComponentStatus())
-        defer { errors.change { $0[first.name] = nil } }
+        var component = first
+        defer { forget(first.name) }
         if component.initialDelay > .zero { try await time.sleep(for: component.initialDelay) }
         while true {
-            let (inputs, start) = (component.inputs, time.uptime)
-            do {
-                try await pass(of: &component, isFailing: status.failure != nil)
-                status = ComponentStatus()
-                errors.change { $0[first.name] = nil }
+            let inputs = component.inputs
+            guard
+                let error = try await pass(of: first.name, within: first.deadline, { try await component.reconcile() })
+            else {
                 try await time.wait(for: inputs, atMost: component.interval)
-            } catch {
-                try Task.checkCancellation()
-                if time.uptime - start >= Self.settlingTime { status = ComponentStatus() }
-                record(error, of: first.name, in: &status)
-                let limit = status.failure == nil ? Self.retryInterval : Self.slowRetryInterval
-                let pause = min(component.interval ?? limit, limit)
-                try await time.sleep(for: max(pause, (error as? StatusError)?.retryAfter ?? .zero))
+                continue
             }
+            let isFailing = statuses.value[first.name]?.failure(at: time.uptime) != nil
+            let limit = isFailing ? Self.slowRetryInterval : Self.retryInterval
+            let pause = min(component.interval ?? limit, limit)
+            try await time.sleep(for: max(pause, (error as? StatusError)?.retryAfter ?? .zero))
         }
     }
 
-    private func pass(of component: inout any Component, isFailing: Bool) async throws {
-        guard isFailing else { return try await component.reconcile() }
-        let name = component.name
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask {
-                try await time.sleep(for: Self.settlingTime)
-                errors.change { $0[name] = nil }
-            }
-            defer { group.cancelAll() }
-            try await component.reconcile()
+    /// Runs and records one pass, and returns its error. Throws only `CancellationError`.
+    ///
+    /// - Parameter ignoresOutages: Whether the servers that the pass uses have alerts of their own.
+    func pass(
+        of name: String, within deadline: PassDeadline, ignoresOutages: Bool = true, _ body: () async throws -> Void
+    ) async throws -> (any Error)? {
+        statuses.change { $0[name, default: ComponentStatus(deadline: deadline)].startPass(at: time.uptime) }
+        do {
+            try await body()
+            forget(name)
+            return nil
+        } catch {
+            try Task.checkCancellation()
+            let status = error as? StatusError
+            let isOutage = status?.isTransient == true && status?.reason != .internalError
+            if isOutage && ignoresOutages || status?.reason == .conflict { forget(name) }
+            let isNew = statuses.change { $0[name]?.record(status?.message ?? "\(error)", at: time.uptime) ?? false }
+            logger.log(
+                level: isNew ? .warning : .debug, "a component has failed",
+                metadata: ["component": "\(name)", "error": "\(error)"])
+            return error
         }
     }
 
-    private func record(_ error: any Error, of name: String, in status: inout ComponentStatus) {
-        var isNew = false
-        if let error = error as? StatusError,
-            error.isTransient && error.reason != .internalError || error.reason == .conflict
-        {
-            // A hub or a site that is down has its own alert, and is no fault of the component.
-            status = ComponentStatus()
-        } else {
-            isNew = status.record((error as? StatusError)?.message ?? "\(error)", at: time.uptime)
-        }
-        errors.change { [status] in $0[name] = status.failure }
-        logger.log(
-            level: isNew ? .warning : .debug, "a component has failed",
-            metadata: ["component": "\(name)", "error": "\(error)"])
-    }
+    func forget(_ name: String) { statuses.change { $0[name] = nil } }
 }
 
 extension TimeSource {

@@ -341,6 +341,7 @@ extension LocalManagement {
 /// Runs the passes of the ``PlacementController``.
 private struct PlacementComponent: Component {
     let name = "local hub"
+    let deadline = PassDeadline.longWork
     let follower: PlacementController
     let interval: Duration?
 

@@ -1,4 +1,5 @@
 import APIMachinery
+import Components
 import ContentStore
 import ControllerRuntime
 import CorbelAPI

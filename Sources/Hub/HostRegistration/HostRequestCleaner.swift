@@ -1,3 +1,4 @@
+import Components
 import ControllerRuntime
 import CorbelAPI
 public import Effects

@@ -1,6 +1,7 @@
 import APIMachinery
 public import Administration
 import ClusterControllers
+import Components
 import CorbelAPI
 public import Effects
 public import Logging

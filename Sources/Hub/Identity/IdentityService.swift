@@ -1,5 +1,6 @@
 public import APIServer
 import Accounts
+import Components
 import CorbelAPI
 public import Effects
 public import Logging

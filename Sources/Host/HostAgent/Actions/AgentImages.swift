@@ -56,6 +56,7 @@ struct AgentImages: Sendable {
 /// image runs.
 struct AgentImageController: Component {
     let name = "agent image"
+    let deadline = PassDeadline.transfer
     var interval: Duration? { damaged == nil ? nil : .seconds(10) }
 
     let executor: ActionExecutor

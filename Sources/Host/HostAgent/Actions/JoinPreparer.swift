@@ -24,6 +24,7 @@ struct JoinPreparer: Component {
     }
 
     let name = "join preparation"
+    let deadline = PassDeadline.transfer
     let registration: HostRegistrationRecord
     let executor: ActionExecutor
     let machine: MachineLink

@@ -11,6 +11,7 @@ import Logging
 /// The restart needs no place in the disruption budget: the host is unavailable already.
 struct KubernetesImageController: Component {
     let name = "kubernetes image"
+    let deadline = PassDeadline.transfer
     let interval: Duration? = .seconds(30)
     let initialDelay = Duration.seconds(30)
 

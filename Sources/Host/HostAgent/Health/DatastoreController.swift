@@ -11,6 +11,7 @@ import SiteServices
 /// Reports the size of the host's etcd database, and performs the steps that ``EtcdMaintenance`` decides on.
 struct DatastoreController: Component {
     let name = "datastore maintenance"
+    let deadline = PassDeadline.longWork
     private static let idleInterval = Duration.seconds(30)
     /// The interval under an alarm, and after a step, from which the member has to catch up.
     private static let busyInterval = Duration.seconds(5)

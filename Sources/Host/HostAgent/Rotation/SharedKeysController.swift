@@ -10,6 +10,7 @@ import PKI
 /// Nothing can create these again, and a site may have them on a single host.
 struct SharedKeysController: Component {
     let name = "shared keys"
+    let deadline = PassDeadline.longWork
     let interval: Duration? = .seconds(30)
 
     let executor: ActionExecutor

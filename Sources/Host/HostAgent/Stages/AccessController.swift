@@ -6,6 +6,7 @@ import CorbelAPI
 /// reaches a host without a task.
 struct AccessController: Component {
     let name = "access"
+    let deadline = PassDeadline.longWork
     /// A host may get its bootstrap Secret, but not watch Secrets.
     let interval: Duration? = .seconds(30)
     /// The agent's start applies the limit that the host has.

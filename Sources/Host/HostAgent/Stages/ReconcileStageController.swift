@@ -6,6 +6,7 @@ import HostStorage
 /// configuration when its agent starts.
 struct ReconcileStageController: Component {
     let name = "reconcile stage"
+    let deadline = PassDeadline.longWork
     let interval: Duration? = .seconds(3600)
     let executor: ActionExecutor
     var hasStarted = false

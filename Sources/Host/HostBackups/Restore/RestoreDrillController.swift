@@ -12,6 +12,7 @@ public import ResourceClient
 /// EdgeCluster. It needs no hub, and no private key: the host keeps the key of that one archive.
 public struct RestoreDrillController: Component {
     public let name = "restore drill"
+    public let deadline = PassDeadline.longWork
     public let interval: Duration? = .seconds(10)
 
     let namespace: String

@@ -16,6 +16,7 @@ import Snapshots
 /// but not the hub. ``SnapshotCopier`` takes the archives off the host.
 public struct SnapshotController: Component {
     public let name = "snapshots"
+    public let deadline = PassDeadline.longWork
     static let interval = Duration.seconds(5)
     private static let manager = "corbel-agent"
 

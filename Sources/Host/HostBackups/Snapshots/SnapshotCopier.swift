@@ -11,6 +11,7 @@ import Snapshots
 /// from taking, so that a slow link delays no snapshot, and needs nothing of the site's Kubernetes.
 public struct SnapshotCopier: Component {
     public let name = "snapshot copies"
+    public let deadline = PassDeadline.transfer
     /// Marks the host's record of a snapshot that the hub knows as stored.
     fileprivate static let reported = "corbel.dev/reported"
 

@@ -14,6 +14,7 @@ import ResourceClient
 /// is followed by the same step again.
 public struct PivotImporter: Component {
     public let name = "pivot"
+    public let deadline = PassDeadline.longWork
     /// The kinds that a bundle may contain.
     private static let kinds = PivotBundle.movedKinds + [EdgeCluster.groupKind, ClusterRevision.groupKind]
 

@@ -147,7 +147,7 @@ public struct SiteLeader: Sendable {
             AccessIssuerController(
                 namespace: registration.namespace, site: site, hub: hub, time: effects.time, logger: logger),
             NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),
-            Service("provisioning") { try await provision(site) }, Service("power", power.run),
+            Service("provisioning") { try await provision(site) }, power,
         ]
         try await runTogether([runner.run, { try await runtime.run(components) }])
     }

@@ -102,6 +102,7 @@ struct SiteLink: Sendable {
 /// Compares the site with the hub's objects in the cache every few seconds, and as soon as one of them changes.
 struct LinkController: Component {
     let name = "link"
+    let deadline = PassDeadline.longWork
     let interval: Duration? = .seconds(4)
     var link: SiteLink
     let hub: HubLink

@@ -1,6 +1,7 @@
 import APIServer
 import Administration
 import Audit
+import Components
 import CorbelAPI
 import Effects
 import HubStorage
@@ -24,11 +25,11 @@ struct AdministrationHandler: RequestHandler {
     init(
         _ configuration: HubConfiguration, directory: DataDirectory, health: HealthHandler, registry: Registry,
         store: any ResourceStore, keys: ServingKeys, client: any ResourceClient, authorizer: any Authorizer,
-        logger: Logger
+        runtime: ComponentRuntime, logger: Logger
     ) {
         inspector = HubInspector(
             configuration: configuration, directory: directory, health: health, registry: registry, client: client,
-            startTime: directory.time.now)
+            runtime: runtime, startTime: directory.time.now)
         certificates = CertificateService(client: client, directory: directory, logger: logger)
         backups = BackupService(configuration.storage, directory: directory, store: store, logger: logger)
         auditLog = AuditSearch(AuditDirectory(path: directory.auditPath), files: directory.files)

@@ -1,4 +1,5 @@
 import Administration
+import Components
 import CorbelAPI
 import Effects
 import HTTPServer

@@ -1,4 +1,5 @@
 import Administration
+import Components
 import CorbelAPI
 import Effects
 import HubStorage
@@ -12,6 +13,7 @@ struct HubInspector: Sendable {
     let health: HealthHandler
     let registry: Registry
     let client: any ResourceClient
+    let runtime: ComponentRuntime
     let startTime: Timestamp
 
     func status() async throws -> HubStatus {
@@ -29,6 +31,7 @@ struct HubInspector: Sendable {
         if !configuration.runsControllers {
             status.warnings["controllers"] = "this hub has --no-controllers: it changes no cluster and has no console"
         }
+        for failure in runtime.failures { status.warnings["component \(failure.name)"] = failure.message }
         // Counting needs the store, whose failure the status has to report.
         guard status.isReady else { return status }
         let tenants = try await client.list(Tenant.self)

@@ -1,4 +1,5 @@
 import ClusterControllers
+import Components
 import ControllerRuntime
 import CorbelAPI
 import Effects

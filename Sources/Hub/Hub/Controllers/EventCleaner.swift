@@ -1,4 +1,5 @@
 import APIMachinery
+import Components
 import CorbelAPI
 import Effects
 import Logging

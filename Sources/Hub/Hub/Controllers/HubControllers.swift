@@ -2,6 +2,7 @@ import APIMachinery
 import APIServer
 import Alerts
 import ClusterControllers
+import Components
 import ContentStore
 import ControlLoop
 import ControllerRuntime
@@ -26,8 +27,6 @@ import YAML
 /// Runs the hub's reconcilers and ``ForecastService`` under leader election. The reconcilers turn specs into revisions,
 /// and manage each cluster until its pivot.
 struct HubControllers: Sendable {
-    private typealias Component = @Sendable () async throws -> Void
-
     private static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
 
     let client: any ResourceClient
@@ -42,6 +41,7 @@ struct HubControllers: Sendable {
     let provision: @Sendable () async throws -> Void
     /// Runs under the lease if several hubs share a store; `nil` if ``HubServer`` runs it without one.
     let housekeeping: Housekeeping?
+    let runtime: ComponentRuntime
     let time: any TimeSource
     let random: any RandomSource
     let logger: Logger
@@ -65,24 +65,16 @@ struct HubControllers: Sendable {
             }
             let outdated = OutdatedForecasts(client: client, checker: resolver.checker, time: time, logger: logger)
             let queries = HaltQueryService(client: client, sender: notifier.sender, time: time, logger: logger)
-            try await runTogether([
-                supervised("reconcilers") { try await reconcile(in: LeadershipTerm(transitions: transitions)) },
-                supervised("catalogues", catalogs.run), supervised("housekeeping", housekeeping?.run),
-                supervised("forecasts", forecasts?.run), supervised("outdated forecasts", outdated.run),
-                supervised("notifications", notifier.run), supervised("halt queries", queries.run),
-                supervised("provisioning", provision),
-                supervised("patches", patches.run),
-                supervised("sharing", SharingSync(client: client, registry: registry, time: time, logger: logger).run),
-            ])
-        }
-    }
-
-    /// Returns a component that starts again after an error, which therefore ends neither the others nor the hub.
-    private func supervised(_ name: String, _ component: Component?) -> Component? {
-        guard let component else { return nil }
-        return {
+            let services: [Service?] = [
+                Service("reconcilers") { try await reconcile(in: LeadershipTerm(transitions: transitions)) },
+                Service("catalogues", catalogs.run), housekeeping.map { Service("housekeeping", $0.run) },
+                forecasts.map { Service("forecasts", $0.run) }, Service("outdated forecasts", outdated.run),
+                Service("notifications", notifier.run), Service("halt queries", queries.run),
+                Service("provisioning", provision), Service("patches", patches.run),
+                Service("sharing", SharingSync(client: client, registry: registry, time: time, logger: logger).run),
+            ]
             try await withTaskExecutorPreference(WorkLane.controllers) {
-                try await keepRunning(name, time: time, logger: logger, component)
+                try await runtime.run(services.compactMap { $0 })
             }
         }
     }

@@ -1,4 +1,5 @@
 import APIMachinery
+import Components
 import ControllerRuntime
 import CorbelAPI
 import Effects

@@ -1,3 +1,4 @@
+import Components
 import Effects
 import Etcd
 import HubStorage

@@ -44,7 +44,7 @@ struct HubAPI: Sendable {
             hasOwnStore: !environment.configuration.sharesStore)
         administration = AdministrationHandler(
             environment.configuration, directory: directory, health: health, registry: hub.registry, store: hub.store,
-            keys: hub.keys, client: hub.client, authorizer: hub.access.authorizer, logger: logger)
+            keys: hub.keys, client: hub.client, authorizer: hub.access.authorizer, runtime: hub.runtime, logger: logger)
         objects = OpenRequestLimitHandler(
             ActionRecorder(ConcurrencyLimitHandler(hub.server), timeline: hub.timeline), limit: Self.openRequestLimit)
         connections = SiteConnectionHandler(hub.messenger, authorizer: hub.access.authorizer)

@@ -1,5 +1,6 @@
 import APIServer
 import Alerts
+import Components
 import Daemon
 import EffectsLinux
 import History
@@ -45,7 +46,7 @@ extension HubComponents {
                     describe: { try await assignment() }
                 ).run()
             },
-            housekeeping: housekeeping, time: time, random: environment.random, logger: logger)
+            housekeeping: housekeeping, runtime: runtime, time: time, random: environment.random, logger: logger)
     }
 
     private func makeNotifier() -> Notifier {

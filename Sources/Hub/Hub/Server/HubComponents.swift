@@ -1,5 +1,6 @@
 import APIServer
 import Audit
+import Components
 import CorbelAPI
 import Effects
 import HTTPServer
@@ -44,6 +45,7 @@ struct HubComponents: Sendable {
     let messenger: SiteMessenger
     let importer: RegistryImporter
     let resolver: HubResolver
+    let runtime: ComponentRuntime
 
     /// Opens the keys, the registry and the audit log, and creates the objects and roles that every hub has.
     init(opening base: any ResourceStore, in environment: HubEnvironment) async throws {
@@ -52,6 +54,7 @@ struct HubComponents: Sendable {
         let time = environment.time
         self.environment = environment
         self.store = store
+        runtime = ComponentRuntime(time: time, logger: environment.logger)
         keys = try await ServingKeys(in: environment.directory, store: store)
         access = try environment.accessControl(for: store, keys)
         handshakes = HandshakeQueue(time: time, logger: environment.logger)

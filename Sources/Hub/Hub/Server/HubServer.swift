@@ -1,5 +1,6 @@
 public import APIServer
 import Audit
+import Components
 import Console
 import CorbelAPI
 import Daemon
@@ -105,7 +106,7 @@ public struct HubServer: Sendable {
         }
         services.append(.cancelling("HTTP server", listener.server.run))
         services.append(.cancelling("serving certificate") { try await listener.announceAndRenew(onReady) })
-        try await run(services)
+        try await hub.runtime.adoptingPeriodicWork { try await run(services) }
     }
 
     /// Runs `services` until the task is cancelled. It is an error if one of them returns earlier.

@@ -1,5 +1,6 @@
 import APIMachinery
 import Bundles
+import Components
 import ContentStore
 import ControllerRuntime
 import CorbelAPI

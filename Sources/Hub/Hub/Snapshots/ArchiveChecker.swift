@@ -1,3 +1,4 @@
+import Components
 import ContentStore
 import ControllerRuntime
 import CorbelAPI

@@ -1,3 +1,4 @@
+import Components
 import CorbelAPI
 import Effects
 import Logging

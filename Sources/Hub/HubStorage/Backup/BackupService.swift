@@ -1,4 +1,5 @@
 public import Administration
+import Components
 import CorbelAPI
 import Effects
 public import Logging

@@ -1,6 +1,7 @@
 public import APIServer
 import Accounts
 import Administration
+import Components
 import Console
 public import CorbelAPI
 import Effects

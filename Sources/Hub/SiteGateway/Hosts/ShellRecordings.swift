@@ -1,4 +1,5 @@
 import APIServer
+import Components
 import CorbelAPI
 public import Effects
 public import Logging

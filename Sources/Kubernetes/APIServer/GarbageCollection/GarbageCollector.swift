@@ -1,4 +1,5 @@
 import APIMachinery
+import Components
 import CorbelAPI
 import Effects
 public import Logging
@@ -35,7 +36,9 @@ public struct GarbageCollector: Sendable {
 
     /// Runs until it is cancelled.
     public func run() async throws {
-        try await runPeriodically(to: "collect garbage", every: Self.interval, time: service.clock, logger: logger) {
+        try await runPeriodically(
+            to: "collect garbage", every: Self.interval, deadline: .never, time: service.clock, logger: logger
+        ) {
             let (state, revision) = try await load()
             let changes = try await service.store.watch(StoreKeys.root, after: revision)
             try await runTogether([

@@ -1,3 +1,4 @@
+import Components
 public import Effects
 public import Logging
 import ResourceClient

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Components
 
-@Suite("The runtime of the agent's components", .timeLimit(.minutes(1)))
+@Suite("The runtime of components", .timeLimit(.minutes(1)))
 struct ComponentRuntimeTests {
     /// Counts its passes, and fails while it has an error.
     private struct Counter: Component {
@@ -60,6 +60,40 @@ struct ComponentRuntimeTests {
         await time.advance(by: .seconds(30))
         await counter.passes.wait { $0 > passes }
         try await until { runtime.failures.isEmpty }
+    }
+
+    @Test("Passes that each fail after a command's timeout are reported", arguments: [PassDeadline.standard, .never])
+    func reportsSlowFailures(deadline: PassDeadline) {
+        var status = ComponentStatus(deadline: deadline)
+        let areNew = [0, 65, 130].map { (start: Int) in
+            status.startPass(at: .seconds(start))
+            return status.record("timed out", at: .seconds(start + 60))
+        }
+        #expect(areNew == [true, false, false])
+        status.startPass(at: .seconds(195))
+        #expect(status.failure(at: .seconds(256)) == "timed out")
+        // Only a server succeeds by staying busy.
+        #expect((status.failure(at: .seconds(300)) == nil) == (deadline == .never))
+    }
+
+    @Test("Periodic work that hangs is reported at its deadline, and a server is not")
+    func reportsHang() async throws {
+        let started = Observed(0)
+        let hang: @Sendable () async -> Void = {
+            started.change { $0 += 1 }
+            await Signal().wait()
+        }
+        let server = Service("server") {
+            try await runtime.adoptingPeriodicWork {
+                try await runPeriodically(to: "sweep", every: .seconds(1), time: time, logger: Logger(label: ""), hang)
+            }
+        }
+        async let _ = runtime.run([server])
+        await started.wait { $0 == 1 }
+        time.pass(.seconds(7199))
+        #expect(runtime.failures == [])
+        time.pass(.seconds(1))
+        #expect(runtime.failures.map { $0.name } == ["sweep"])
     }
 
     @Test("A server that is down is no failure of the component")
