@@ -130,13 +130,14 @@ public struct SnapshotImporter: Sendable {
         for var object in plan.ownedSecrets.map({ Unstructured($0) }) + [Unstructured(plan.revision)] {
             object.setController(cluster)
             // The garbage collector may not have come to what the deleted cluster has owned.
-            guard var present = try await client.find(object.key) else {
+            do {
+                var present = try await client.get(object.key)
+                present.ownerReferences = object.ownerReferences
+                for (entry, value) in Secret(object).encodedData { present.json["data", entry] = .string(value) }
+                _ = try await client.update(present, subresource: nil, WriteOptions(fieldManager: Self.manager))
+            } catch let error as StatusError where error.reason == .notFound {
                 _ = try await client.create(object, WriteOptions(fieldManager: Self.manager))
-                continue
             }
-            present.ownerReferences = object.ownerReferences
-            for (entry, value) in Secret(object).encodedData { present.json["data", entry] = .string(value) }
-            _ = try await client.update(present, subresource: nil, WriteOptions(fieldManager: Self.manager))
         }
     }
 
