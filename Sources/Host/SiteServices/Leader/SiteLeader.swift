@@ -105,7 +105,8 @@ public struct SiteLeader: Sendable {
                 logger.notice("moving the site's objects", metadata: ["namespace": "\(ReservedNamespace.name)"])
                 try await migrator.migrate(attempt: effects.random.uuid())
             } catch let error as StatusError {
-                failure = (error, effects.time.uptime)
+                // Not as an outage, which the runtime would neither log nor report.
+                failure = (StatusError(.internalError, error.message), effects.time.uptime)
             }
         }
         try await control(site, term, isReserved: true, with: ReservedNamespaceController(migrator: migrator))

@@ -25,7 +25,12 @@ struct MigrationTrigger: Component {
         if let failure, time.uptime - failure.uptime < Self.retryDelay { throw failure.error }
         guard let cluster = try await site.list(EdgeCluster.self, namespace: migrator.project).first else { return }
         let objects = try await site.objects(of: NamespaceMigration.inputs, ListOptions(namespace: migrator.project))
-        if NamespaceMigration.isDue(cluster, in: Snapshot(objects)) { due.send() }
+        guard NamespaceMigration.isDue(cluster, in: Snapshot(objects)) else { return }
+        // kube-apiserver refuses the first lists of a custom kind with 429, until it has filled its cache.
+        let reserved = ListOptions(namespace: ReservedNamespace.name)
+        for kind in NamespaceMigration.kinds { _ = try? await site.list(kind, reserved) }
+        _ = try await site.objects(of: NamespaceMigration.kinds, reserved)
+        due.send()
     }
 }
 
