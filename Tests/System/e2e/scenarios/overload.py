@@ -33,8 +33,10 @@ def run(test: Scenario):
     test.check("it has kept that lease", lease("leaseTransitions") == term)
     test.expect("the lease gets short again", lambda: ((seen := lease("leaseDurationSeconds")) == 15, seen))
 
+    term = lease("leaseTransitions")
+    ends = agent_log(host).count("stopped leading")
     signal_api_server(host, "STOP")
-    test.expect("with a stalled API server, the term ends", lambda: ("stopped leading" in agent_log(host), ""))
+    test.expect("a stalled API server ends the term", lambda: (agent_log(host).count("stopped leading") > ends, ""))
     signal_api_server(host, "CONT")
     test.expect("the host leads again", lambda: (lease("leaseTransitions") > term, ""))
     test.check("it has never released the virtual IP", "released the site's endpoint" not in agent_log(host))
