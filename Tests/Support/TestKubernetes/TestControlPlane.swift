@@ -27,7 +27,10 @@ public final class TestControlPlane: Sendable {
         get async throws { try await starting.value }
     }
 
-    private static let starting = Task<TestControlPlane, any Error> {
+    private static let starting = Task<TestControlPlane, any Error> { try await TestControlPlane.start() }
+
+    /// Starts another control plane, for a test that changes what all namespaces accept.
+    public static func start() async throws -> TestControlPlane {
         try await withCheckedThrowingContinuation { continuation in
             // The start blocks its thread, and other tests need those of the cooperative pool.
             Thread.detachNewThread { continuation.resume(with: Result { try TestControlPlane() }) }

@@ -37,7 +37,7 @@ struct PivotImportSiteTests {
 
     /// Returns a host whose requests reach a real site, and a hub that has sealed `bundle`.
     private func host(of cluster: EdgeCluster, sealing bundle: PivotBundle) async throws -> TestHost {
-        let site = try await TestControlPlane.site
+        let site = try await TestControlPlane.migratingSite
         var files = TestHost.registeredFiles
         files[TestHost.adminKubeconfigPath] = site.kubeconfig.json.encodedText
         files["/var/lib/corbel/identity/registration.json"] =
@@ -61,7 +61,7 @@ struct PivotImportSiteTests {
         let (cluster, bundle) = Self.sealed()
         #expect(bundle.moved.contains { $0.groupKind == HostMachine.groupKind })
         let host = try await host(of: cluster, sealing: bundle)
-        let site = try await TestControlPlane.site.client()
+        let site = try await TestControlPlane.migratingSite.client()
         // With such a Secret, as after the restore of a snapshot of 0.1.0, the pivot uses the project's namespace.
         _ = try await site.apply(Unstructured(Namespace(name: Self.namespace)), by: "test")
         var join = Secret(namespace: Self.namespace, name: ObjectName.joinSecret(cluster.name))
@@ -88,7 +88,7 @@ struct PivotImportSiteTests {
 
     /// A site has one reserved namespace, so this cannot be a test of its own.
     private func migrate(_ cluster: String, at site: KubeClient) async throws {
-        let controlPlane = try await TestControlPlane.site
+        let controlPlane = try await TestControlPlane.migratingSite
         let encryption = SecretEncryption { [ValueCipher(secret: [1])] }
         let decrypting = MappedClient(base: site, mapping: encryption)
         let view = MappedClient(

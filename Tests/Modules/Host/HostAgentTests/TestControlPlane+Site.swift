@@ -17,13 +17,25 @@ extension TestControlPlane {
     }
 
     private static let defining = Task<TestControlPlane, any Error> {
-        let controlPlane = try await TestControlPlane.shared
-        let client = try controlPlane.client()
+        try await TestControlPlane.shared.definingKinds()
+    }
+
+    /// The site that moves to the reserved namespace. From then on, it refuses snapshots in all others.
+    static var migratingSite: TestControlPlane {
+        get async throws { try await startingSecond.value }
+    }
+
+    private static let startingSecond = Task<TestControlPlane, any Error> {
+        try await TestControlPlane.start().definingKinds()
+    }
+
+    private func definingKinds() async throws -> TestControlPlane {
+        let client = try client()
         try await SiteKinds(site: client, logger: Logger(label: "test")).define()
         for definition in ResourceRegistry.site.definitions {
-            try await until { try await isServed(definition.groupKind, by: client) }
+            try await until { try await Self.isServed(definition.groupKind, by: client) }
         }
-        return controlPlane
+        return self
     }
 
     /// A new kind is unknown until its definition is established. The first list then starts its watch cache, and
