@@ -26,6 +26,8 @@ struct FallbackAgentController: Component {
     let report: @Sendable () async -> HostReport?
     /// Whatever replaces the other slot from then on has passed the plan's check of its agent.
     var isDone = false
+    /// The checks of the previous agent that have failed.
+    var failedChecks = 0
 
     private var directory: String { "\(executor.configuration.dataDirectory)/agents" }
 
@@ -33,7 +35,15 @@ struct FallbackAgentController: Component {
         guard facts.agent.canBeReplaced, !facts.agent.isStandIn, await isIdle(),
             try await executor.site.mayLeadInReservedNamespace()
         else { return }
-        if try await previousAgent()?.has(.reservedNamespace) == false {
+        guard case .complete = try await executor.effects.slots.content(of: facts.booted.other) else {
+            isDone = true
+            return
+        }
+        let previous = await previousAgent()
+        if previous == nil { failedChecks += 1 }
+        // The check may time out on a busy host. An agent that never responds could not lead either.
+        if previous == nil, failedChecks < 10 { return }
+        if previous?.has(.reservedNamespace) != true {
             let digest = try await ownProgram()
             guard await isIdle() else { return }
             try await executor.agents.perform(.select(digest: digest, for: facts.booted.other)) { _ in }
@@ -44,10 +54,9 @@ struct FallbackAgentController: Component {
     /// A task chooses the agent of the other slot itself.
     private func isIdle() async -> Bool { await report().map { $0.task?.phase.isFinal ?? true } ?? false }
 
-    /// Returns `nil` if the slot has no agent that runs.
-    private func previousAgent() async throws -> AgentRelease? {
+    /// Returns `nil` if the agent has not printed its version.
+    private func previousAgent() async -> AgentRelease? {
         let effects = executor.effects
-        guard case .complete = try await effects.slots.content(of: facts.booted.other) else { return nil }
         let image = facts.agent.imageOfOtherSlot.map { "\(directory)/\($0.trimmingPrefix("sha256:"))" }
         let command = Command("\(image ?? "/usr/bin")/corbel-agent", ["version", "-o", "json"])
         let result = try? await (image == nil ? effects.inactiveSlot : effects.commands).run(command)
