@@ -76,7 +76,9 @@ extension Host {
                 "until they run images with the new signature, these clusters can neither add a host, nor replace one "
                     + "with a spare, nor revert to an older image: \(clusters.joined(separator: ", "))")
             guard context.terminal.isInteractive, try await context.confirm("Withdraw the key?") else {
-                throw UserFacingError("nothing was changed", hint: "build those images first, and then pass --yes")
+                throw UserFacingError(
+                    "the key was kept for \(clusters.joined(separator: ", "))",
+                    hint: "build those images first, and then pass --yes")
             }
         }
     }
