@@ -129,6 +129,8 @@ public struct Agent: Sendable {
     /// Releases the site's endpoint address, if the host still has it. Call it after ``run(until:)`` has ended, from a
     /// task that is not cancelled.
     public func releaseEndpoint() async {
+        // The only API server listens on that address itself.
+        if await SiteDirectory(configuration, files: effects.files).isOnlyServer() { return }
         let address = HeldAddress(ownAddress: configuration.address, effects: effects, logger: logger)
         guard let failure = await address.release() else { return }
         logger.warning("cannot release the site's endpoint", metadata: ["error": "\(failure)"])

@@ -60,6 +60,9 @@ public actor SiteDirectory {
     /// Returns the API servers of the other hosts.
     public func otherServers() async -> [SocketEndpoint] { await servers().filter { $0 != ownServer } }
 
+    /// Whether this host runs the site's only API server.
+    public func isOnlyServer() async -> Bool { await hasAPIServer() ? await otherServers().isEmpty : false }
+
     /// Returns the API servers that the balancer forwards to, in order of preference.
     public func backends() async -> [SocketEndpoint] {
         let all = await servers()

@@ -54,10 +54,13 @@ public struct EndpointController: Sendable {
         defer { leadership.endHolding() }
         var conflict: String?
         var lastFailure: String?
+        var hasHeld = false
         while !Task.isCancelled {
             // This also releases an address that an earlier agent has left. It is retried until it succeeds, since two
             // hosts may have the address until then.
-            let failure = await address.release()
+            // The only server keeps it, since no other host could take over.
+            let keeps = await directory.isOnlyServer() && !hasHeld
+            let failure = keeps ? nil : await address.release()
             if let failure, failure != lastFailure {
                 logger.warning("cannot release the site's endpoint", metadata: ["error": "\(failure)"])
             }
@@ -74,6 +77,7 @@ public struct EndpointController: Sendable {
                 conflict = found
                 // The check takes time: another host may lead by now and have the address.
                 if found == nil, leadership.startHolding(in: term) {
+                    hasHeld = true
                     try await hold(endpoint, in: term)
                     continue
                 }

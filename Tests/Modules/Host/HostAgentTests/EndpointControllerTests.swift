@@ -244,6 +244,17 @@ struct EndpointControllerTests {
         #expect(host.commands.lines.filter { !$0.contains("show") } == [taken, deleted])
     }
 
+    @Test("The only server keeps the address while its agent restarts")
+    func keepsAddressAcrossRestart() async throws {
+        let files = controlPlane(isAlone: true).merging([HeldAddress.markerPath: "192.0.2.9"]) { $1 }
+        try await holding(files: files) { host in
+            start(term: 1, on: host)
+            try await until { host.addressChanges.contains(taken) }
+            await Agent(host.configuration, effects: host.effects, logger: host.logger).releaseEndpoint()
+            #expect(host.addressChanges == [taken])
+        }
+    }
+
     @Test("An agent that was killed releases its address at the next start")
     func releasesLeftoverAddress() async throws {
         try await holding(files: [HeldAddress.markerPath: "192.0.2.8"]) { host in

@@ -39,6 +39,9 @@ def run(test: Scenario):
     test.expect("a stalled API server ends the term", lambda: (agent_log(host).count("stopped leading") > ends, ""))
     signal_api_server(host, "CONT")
     test.expect("the host leads again", lambda: (lease("leaseTransitions") > term, ""))
+    term = lease("leaseTransitions")
+    host.run("systemctl", "restart", "corbel-agent")
+    test.expect("a new agent leads", lambda: (lease("leaseTransitions") > term, ""))
     test.check("it has never released the virtual IP", "released the site's endpoint" not in agent_log(host))
 
 
