@@ -34,7 +34,11 @@ struct HardwareReporter: Component {
         let arrays = try? await effects.files.read("/proc/mdstat", limit: 1 << 20)
         hardware.degradedArrays = Self.degradedArrays(in: String(repairing: arrays ?? []))
         current.change { $0 = hardware }
-        await report(Array(hardware.faults.prefix(16)))
+        // The script `boot-loader` runs while the agent does not.
+        let loader = await text(at: "/var/lib/corbel/boot-loader-failure").map {
+            "the boot loader is not updated: \($0)"
+        }
+        await report(Array((hardware.faults + (loader.map { [$0] } ?? [])).prefix(16)))
     }
 
     private func machine() async -> HostHardware {

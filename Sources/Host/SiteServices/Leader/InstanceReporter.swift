@@ -19,8 +19,14 @@ public struct InstanceReporter: Component {
         self.access = access
     }
 
-    /// The session and the link report a hub that is down, or that refuses this host.
-    public func reconcile() async { try? await report() }
+    public func reconcile() async throws {
+        do {
+            try await report()
+        } catch let error as StatusError where error.reason != .invalid && error.reason != .badRequest {
+            // The session and the link report a hub that is down, or that refuses this host.
+            return
+        }
+    }
 
     private func report() async throws {
         guard let site = try await access.administrator(),

@@ -39,10 +39,15 @@ struct DiagnosticsTests {
     @Test("A failing disk and a bond's port without a link are faults, and an unused port is none")
     func readsHardware() async throws {
         let host = try TestHost(
-            files: ["/sys/class/dmi/id/product_name": "PowerEdge R650  \n"], commands: RecordedCommands(Self.tools))
+            files: [
+                "/sys/class/dmi/id/product_name": "PowerEdge R650  \n", "/var/lib/corbel/boot-loader-failure": "full\n",
+            ], commands: RecordedCommands(Self.tools))
         var reporter = HardwareReporter(effects: host.effects) { faults in
             #expect(
-                faults == ["the disk sda (serial number S6) is failing", "the port eno1 of the bond bond0 has no link"])
+                faults == [
+                    "the disk sda (serial number S6) is failing", "the port eno1 of the bond bond0 has no link",
+                    "the boot loader is not updated: full",
+                ])
         }
         await reporter.reconcile()
         let hardware = try #require(reporter.current.value)
