@@ -166,7 +166,13 @@ class Site:
                 "status": {
                     "address": address,
                     "agentVersion": "0.1.0",
-                    "agentCapabilities": ["AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests"],
+                    "agentCapabilities": [
+                        "AgentImages",
+                        "PodSecurity",
+                        "ReservedNamespace",
+                        "ImageDigests",
+                        "DisruptionRequests",
+                    ],
                     "bootID": uid,
                     "os": {"slot": "A", **slot},
                     "slots": {"booted": "A", "committed": "A", "a": {**slot, "state": "Complete"}},

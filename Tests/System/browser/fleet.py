@@ -122,7 +122,13 @@ class Hub(conformance.Hub):
         status = {
             "address": address,
             "agentVersion": "0.1.0",
-            "agentCapabilities": ["AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests"],
+            "agentCapabilities": [
+                "AgentImages",
+                "PodSecurity",
+                "ReservedNamespace",
+                "ImageDigests",
+                "DisruptionRequests",
+            ],
             "bootID": uid,
             "slots": slots,
             "os": {"slot": slots["booted"], "version": booted["version"], "digest": booted["digest"]},

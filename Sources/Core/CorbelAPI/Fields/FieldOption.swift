@@ -32,11 +32,15 @@ public struct FieldOption: Sendable {
 
     /// Put it last: it extends the description.
     ///
-    /// - Parameter reason: Why the change is safe without an update, as the end of a sentence.
-    static func immediate(because reason: String) -> FieldOption {
+    /// - Parameters:
+    ///   - leaves: For an object or a list of objects, the paths of the leaf fields that `reason` holds for, separated
+    ///     by spaces. A new member is not covered until somebody has added it here.
+    ///   - reason: Why the change is safe without an update, as the end of a sentence.
+    static func immediate(_ leaves: String = "", because reason: String) -> FieldOption {
         FieldOption {
+            $0.schema.description += $0.delivery == nil ? " A change needs no update: \(reason)." : " Also, \(reason)."
             $0.delivery = .immediate
-            $0.schema.description += " A change needs no update: \(reason)."
+            $0.immediateLeaves += leaves.split(separator: " ").map { String($0) }
         }
     }
 

@@ -9,6 +9,8 @@ public struct FieldSchema: Sendable {
     var omitsEmpty = false
     var syncDirection: SyncDirection?
     var delivery: Delivery?
+    /// The leaf fields below this one that are delivered immediately, as paths with dots.
+    var immediateLeaves: [String] = []
 
     init(_ path: String, _ schema: Schema, options: [FieldOption]) {
         self.path = path.split(separator: ".").map { String($0) }
@@ -45,7 +47,7 @@ public enum SyncDirection: Sendable {
     case siteToHub
 }
 
-/// How a change of a spec field reaches a site. The declaration of an object covers its members.
+/// How a change of a spec field reaches a site. Only `rolledOut` covers all members of an object.
 public enum Delivery: Sendable, Hashable {
     /// The change takes the one path: a task on each host, which is validated and rolled back if it fails. For a
     /// cluster, a revision, a plan and an approval come first.

@@ -30,7 +30,12 @@ extension JSONView {
 
     /// Returns how a change of the field at `path` reaches a site; `nil` if neither it nor a parent declares that.
     public static func delivery(at path: [String]) -> Delivery? {
-        fieldSchemas.first { $0.delivery != nil && path.starts(with: $0.path) }?.delivery
+        guard let field = fieldSchemas.first(where: { $0.delivery != nil && path.starts(with: $0.path) }) else {
+            return nil
+        }
+        let leaf = path.dropFirst(field.path.count).joined(separator: ".")
+        let isCovered = field.delivery == .rolledOut || leaf.isEmpty || field.immediateLeaves.contains(leaf)
+        return isCovered ? field.delivery : nil
     }
 
     /// Returns the schema of the whole object, assembled from its fields.

@@ -201,6 +201,10 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case maxUnavailable = "MaxUnavailable"
     /// Disrupting a host would cost the datastore its quorum.
     case quorumAtRisk = "QuorumAtRisk"
+    /// A host is going down, or coming back, at a user's request or for another reason than an update.
+    case hostDisrupted = "HostDisrupted"
+    /// The site is shutting down, or its hosts are not all back yet.
+    case siteShutdown = "SiteShutdown"
     /// A pod is being evicted, or is next in line.
     case podEvicting = "PodEvicting"
     /// An evicted pod is terminating.
@@ -296,7 +300,7 @@ extension WaitReason {
         return switch self {
         // A user has chosen to wait, or has been notified already.
         case .paused, .pendingApproval, .outsideWindow, .heldAtSite, .hostInMaintenance, .halted, .imageQuarantined,
-            .approvalBlocked, .soaking, .autoscalingLimited, .driftCorrected, .moving, .moreWaits:
+            .approvalBlocked, .soaking, .autoscalingLimited, .driftCorrected, .moving, .moreWaits, .siteShutdown:
             day * 30
         // A cluster may be declared before its machines are delivered.
         case .waitingForHosts, .hostNotRegistered, .hostNotApproved, .hostNotReset, .hostPendingReset: day * 7

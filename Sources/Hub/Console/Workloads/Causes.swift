@@ -33,7 +33,7 @@ enum Causes {
         case .stageFailed, .componentFailing, .hostBooting, .hostLeaving: return ofHost("/logs?unit=corbel-agent")
         case .clockSkew, .clockUnverified: return ofHost("/logs?unit=corbel-chronyd")
         case .hardwareFault: return ofHost("/hardware")
-        case .systemRolledBack: return ofHost("")
+        case .systemRolledBack, .nodeCordoned, .hostInMaintenance: return ofHost("")
         case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError:
             return subject.flatMap { ConsolePath.workload($0, of: cluster) } ?? tab("workloads")
         case .layerMissing, .layerNotReady, .profileDrift:
@@ -43,7 +43,7 @@ enum Causes {
             return layer.map { ConsolePath.workloads(of: cluster, "layers", $0.name) } ?? tab("layers")
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: return tab("backups")
         case .updateHalted: return tab("updates")
-        case .siteUnreachable, .restored, .more, nil: return tab("history")
+        case .siteUnreachable, .siteShutDown, .restored, .more, nil: return tab("history")
         case .kubernetesDown, .quorumLost, .noHosts, .datastoreAlarm, .datastoreNearlyFull: return tab("pools")
         case .dnsUpdateFailed, .caExpires, .certificateExpires, .certificateExpired: return tab("events")
         }

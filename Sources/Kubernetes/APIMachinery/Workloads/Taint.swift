@@ -82,3 +82,10 @@ extension Pod {
         return tolerations.contains { $0.tolerates(cordon) }
     }
 }
+
+extension HostPool {
+    /// The taints with the effect `NoExecute`.
+    public var evictingTaints: [Taint] {
+        (self.taints ?? []).compactMap(Taint.init(json:)).filter { $0.effect == .noExecute }
+    }
+}

@@ -35,7 +35,7 @@ struct WaitVerifier {
         .notAcknowledged, .kubernetesDown, .repairing, .layerContentMissing, .hookRunning, .hookFailed,
         .volumeSnapshotNotReady, .approvalBlocked, .clustersUnhealthy, .soaking, .queryUnavailable, .imageQuarantined,
         .providerFailed, .creatingInstance, .deletingInstance, .instanceDown, .autoscalingLimited, .fencing,
-        .powerFailed, .agentOutdated, .clockSkew, .systemPodStarting,
+        .powerFailed, .agentOutdated, .clockSkew, .systemPodStarting, .hostDisrupted, .siteShutdown,
     ]
 
     /// The reasons whose subject may be missing.

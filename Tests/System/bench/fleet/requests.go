@@ -10,7 +10,7 @@ import (
 func (h *host) reportInventory(hub client) error {
 	status := document{
 		"agentVersion": "0.1.0", "bootID": "00000000-0000-4000-8000-000000000000",
-		"agentCapabilities": []string{"AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests"},
+		"agentCapabilities": []string{"AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests", "DisruptionRequests"},
 		"os":        document{"slot": "A", "version": "1.0.0", "digest": "sha256:" + strings.Repeat("0", 64)},
 		"inventory": document{"processors": 16, "memoryBytes": 64 << 30, "slotBytes": 8 << 30, "imageRoomBytes": 80 << 30},
 	}

@@ -37,6 +37,7 @@ extension HealthStatus.Reason {
         switch self {
         // A halted update is announced as an event of that update.
         case .more, .restored, .updateHalted: nil
+        case .hostInMaintenance, .siteShutDown: nil
         // Under the name of their check, these would hide its other problems for as long as they last.
         case .siteUnreachable, .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: rawValue
         default: check?.rawValue ?? rawValue

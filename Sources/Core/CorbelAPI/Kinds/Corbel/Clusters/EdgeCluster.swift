@@ -15,10 +15,21 @@ public struct EdgeCluster: TypedResource, JSONView {
             "The groups of hosts: one for the control plane and any number for workers. Control-plane hosts that run "
                 + "workloads also serve load balancers.", .required,
             .keyed(by: "name"), .count(1...64),
-            .immediate(because: "hosts join and leave within the disruption budget"))
+            .immediate(
+                "name role hosts spares witness replicas minReplicas maxReplicas replaceFailedHosts maxUnavailable "
+                    + "autoscaling.scaleDownAfter", because: "hosts join and leave within the disruption budget"),
+            .immediate(
+                "labels taints.key taints.value taints.effect",
+                because: "labels and taints apply at once, except that a NoExecute taint is rolled out host by host"),
+            .immediate(
+                "machineTemplate.cpus machineTemplate.memoryMiB machineTemplate.diskGiB machineTemplate.image "
+                    + "machineTemplate.instanceType machineTemplate.network",
+                because: "a template changes no existing machine"))
         public let infrastructure = Field<InfrastructureSpec?>(
             "spec.infrastructure", "The provider that creates the machines of the pools with a `machineTemplate`.",
-            .immediate(because: "it changes no existing machine"))
+            .immediate(
+                "provider endpoint credentialsFrom.name project region zone folder resourcePool storage securityGroups",
+                because: "it changes no existing machine"))
         public let isPaused = Field<Bool>(
             "spec.paused", "Whether reconciliation is paused.", default: false, .immediate(because: "it stops changes"))
         public let isAirGapped = Field<Bool>(
@@ -36,32 +47,50 @@ public struct EdgeCluster: TypedResource, JSONView {
             .omitEmpty, .immediate(because: "it is possible only before provisioning starts"))
         public let network = Field<NetworkSpec?>(
             "spec.network", "The address ranges and the API endpoint of the cluster.",
-            .immediate(because: "what hosts use of it is fixed once provisioning starts"))
+            .immediate(
+                "podCIDR serviceCIDR overlay.cidr controlPlaneEndpoint.host controlPlaneEndpoint.port "
+                    + "dynamicDNS.server dynamicDNS.port dynamicDNS.zone dynamicDNS.ttlSeconds dynamicDNS.keyFrom.name",
+                because: "what hosts use of it is fixed once provisioning starts"))
         public let siteProperties = Field<SiteProperties>(
             "spec.site",
             "The proxy, CAs, time servers and DNS of the cluster's hosts. Interfaces are set on each EdgeHost.",
             .omitEmpty, .rolledOut)
         public let updatePolicy = Field<UpdatePolicy>(
-            "spec.update", "How updates are rolled out.", .omitEmpty, .immediate(because: "it governs updates"))
+            "spec.update", "How updates are rolled out.", .omitEmpty,
+            .immediate(
+                "approval approvedRevision approvedDowntime drainTimeout validateTimeout validateLimit settleTime "
+                    + "layerTimeout revertLayers fallbackAfter fallbackDowntime ignoreProbes timeZone timeZoneRule "
+                    + "windows.days windows.start windows.duration",
+                because: "it governs updates"))
         public let revert = Field<Revert?>(
             "spec.revert",
             "Keeps a change from the cluster that is still in its inputs. Set by `corbel rollout revert`.",
             .rolledOut)
         public let healthPolicy = Field<HealthPolicy>(
             "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty,
-            .immediate(because: "it touches no host"))
+            .immediate(
+                "cpu memory disk diskCritical alertAfter resolveAfter alerts.name alerts.alertAfter alerts.disabled",
+                because: "it touches no host"))
         public let hostShell = Field<HostShellPolicy>(
             "spec.hostShell", "Whether users may open a root shell on the hosts through the hub. Off by default.",
-            .omitEmpty, .immediate(because: "it only gives or removes access"))
+            .omitEmpty,
+            .immediate(
+                "enabled timeLimitMinutes",
+                because: "it only gives or removes access"))
         public let fencing = Field<FencingPolicy>(
             "spec.fencing", "Whether the site switches off dead hosts, and moves their pods. Off by default.",
-            .omitEmpty, .immediate(because: "it touches only hosts that are unreachable"))
+            .omitEmpty,
+            .immediate(
+                "enabled afterSeconds",
+                because: "it touches only hosts that are unreachable"))
         public let backup = Field<BackupPolicy>(
             "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty,
             .rolledOut)
         private let certificateSpec = FieldSchema(
             "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.",
-            .immediate(because: "hosts renew one at a time, while all of them are healthy"))
+            .immediate(
+                "renewal renewAfter",
+                because: "hosts renew one at a time, while all of them are healthy"))
         public let certificateRenewal = Field<CertificateRenewalPolicy>(
             "spec.certificates.renewal",
             "Whether certificates are renewed 30 days before they expire, or only on request.", default: .automatic)
@@ -192,6 +221,11 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let unavailableHosts = Field<[String]>(
             "status.unavailableHosts", "The members that count against the disruption budget of their pool.",
             .hostNames, .siteToHub)
+        public let disruptions = Field<[DisruptionRequest]>(
+            "status.disruptions", "The requests to take hosts down, except those of updates and removals.", .extensible,
+            .count(0...4 * EdgeCluster.hostLimit), .omitEmpty, .siteToHub)
+        public let shutdown = Field<SiteShutdown?>(
+            "status.shutdown", "The shutdown of the site, until its hosts are back.", .extensible, .siteToHub)
         public let fences = Field<[Fence]>(
             "status.fences", "The hosts that are being fenced, or have not returned since.", .extensible,
             .count(0...EdgeCluster.hostLimit), .omitEmpty, .siteToHub)

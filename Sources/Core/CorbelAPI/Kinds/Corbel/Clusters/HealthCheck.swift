@@ -35,7 +35,8 @@ extension HealthStatus.Reason {
         case .resourceThreshold: .resourceUsage
         case .clockSkew, .clockUnverified: .clockSkew
         case .kubernetesDown, .restored, .stageFailed, .componentFailing, .dnsUpdateFailed, .certificateExpires,
-            .certificateExpired, .caExpires, .updateHalted, .hardwareFault, .more:
+            .certificateExpired, .caExpires, .updateHalted, .hardwareFault, .nodeCordoned, .hostInMaintenance,
+            .siteShutDown, .more:
             nil
         }
     }

@@ -95,6 +95,12 @@ public struct HealthStatus: NestedObject {
         case nodeMissing = "NodeMissing"
         /// A Node reports that it is not ready.
         case nodeNotReady = "NodeNotReady"
+        /// Somebody other than Corbel has cordoned a Node.
+        case nodeCordoned = "NodeCordoned"
+        /// A host is in maintenance, or a user has shut it down.
+        case hostInMaintenance = "HostInMaintenance"
+        /// The site is shutting down, or is starting again.
+        case siteShutDown = "SiteShutDown"
         /// A host's boot loader has fallen back to the previous slot.
         case systemRolledBack = "OSImageRolledBack"
         /// A step of a stage has failed on a host.

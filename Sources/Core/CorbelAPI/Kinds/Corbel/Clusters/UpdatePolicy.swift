@@ -28,6 +28,9 @@ public struct UpdatePolicy: NestedObject {
             "How long a site waits before one host tries its previous OS image, if no host has reached the hub with "
                 + "the current one. If unset, 168h. 0s means never, for a site that is meant to be offline.",
             ifAbsent: .seconds(7 * 86_400), .omitEmpty)
+        public let allowsFallbackDowntime = Field<Bool>(
+            "fallbackDowntime", "Whether the only control-plane host may reboot to try its previous OS image.",
+            .omitEmpty, .needs(.disruptionRequests))
         public let ignoresProbes = Field<Bool>(
             "ignoreProbes", "Whether hosts are updated and removed regardless of the layers' `readyToProceed` probes.",
             .omitEmpty)
@@ -79,6 +82,7 @@ extension EdgeCluster {
         var policy = self.updatePolicy
         policy.approval = .manual
         policy.fallbackAfter = UpdatePolicy.fields.fallbackAfter.absentValue
+        policy.allowsFallbackDowntime = false
         policy.approvedRevision = nil
         policy.approvedDowntime = nil
         policy.windows = []

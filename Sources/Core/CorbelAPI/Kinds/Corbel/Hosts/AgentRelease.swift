@@ -9,6 +9,8 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     case reservedNamespace = "ReservedNamespace"
     /// The agent keeps the container images of a revision by their digests.
     case imageDigests = "ImageDigests"
+    /// The agent has its host drained before a restart, and takes part in the shutdown of its site.
+    case disruptionRequests = "DisruptionRequests"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

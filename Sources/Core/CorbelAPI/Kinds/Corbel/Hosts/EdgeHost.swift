@@ -16,12 +16,14 @@ public struct EdgeHost: TypedResource, JSONView {
             .immediate(because: "it only gives or removes access"))
         public let consumer = Field<Consumer?>(
             "spec.consumerRef", "The EdgeCluster that has claimed the host.", .extensible,
-            .immediate(because: "the hub sets it from the pools of that cluster"))
+            .immediate(
+                "apiVersion kind name overlayAddress",
+                because: "the hub sets it from the pools of that cluster"))
         public let isInMaintenance = Field<Bool>(
             "spec.maintenance",
-            "Whether the host is in maintenance and left alone: it joins no cluster, no update reaches it, and no "
-                + "spare replaces it.",
-            default: false, .immediate(because: "it stops changes"))
+            "Whether the host is in maintenance. It is drained and then left alone: it joins no cluster, no update "
+                + "reaches it, it raises no alert, and it is neither fenced nor replaced.",
+            default: false, .immediate(because: "the host is drained within the disruption budget"))
         public let system = Field<HostSystem?>(
             "spec.os",
             "The operating system that the host installs while it is no member of a cluster. The condition UpToDate "
@@ -31,7 +33,9 @@ public struct EdgeHost: TypedResource, JSONView {
             .immediate(because: "it only gives or removes access"))
         public let bmc = Field<ManagementController?>(
             "spec.bmc", "The management controller, through which a neighbour switches the host on and off.",
-            .immediate(because: "it only gives or removes access"))
+            .immediate(
+                "address credentialsFrom.name disableCertificateVerification",
+                because: "it only gives or removes access"))
         public let site = Field<SiteProperties>(
             "spec.site",
             "The host's proxy, CAs, time servers, DNS and network. Each property replaces that of its cluster and "

@@ -54,6 +54,8 @@ public struct Finding: NestedObject {
         /// A host is unreachable. This blocks the update if the pool's `maxUnavailable` is exhausted.
         case hostUnreachable = "HostUnreachable"
         case hostInMaintenance = "HostInMaintenance"
+        /// Somebody has left a node cordoned, so it takes no pods from a host that is drained.
+        case nodeCordoned = "NodeCordoned"
         /// A host's last attempt with this image or this version of Kubernetes was rolled back.
         case rolledBackBefore = "RolledBackBefore"
         /// A certificate expires within a day or, for Kubernetes certificates, before the forecast end of the update.

@@ -15,6 +15,11 @@ public struct HostMachine: TypedResource, JSONView {
         public let providerID = Field<String?>("spec.providerID", "`corbel://` followed by the host's name.")
         public let desired = Field<HostState?>("spec.desired", "What the host runs when it has no task left.")
         public let task = Field<HostTask?>("spec.task", "The current task of the host.")
+        public let disruptions = Field<[DisruptionRequest]>(
+            "spec.disruptions", "The requests to take the host down.", .extensible, .omitEmpty, .count(0...16),
+            .needs(.disruptionRequests))
+        public let shutdown = Field<SiteShutdown?>(
+            "spec.shutdown", "The last shutdown of the site.", .extensible, .needs(.disruptionRequests))
 
         private let status = FieldSchema("status", "The state that the agent reports.")
         private let conditions = FieldSchema.conditions
@@ -37,7 +42,8 @@ public struct HostMachine: TypedResource, JSONView {
         public let stageFailure = Field<String?>(
             "status.stageFailure", "Why a stage of this boot, or the last run of `reconcile`, has failed.")
         public let hardwareFaults = Field<[String]>(
-            "status.hardwareFaults", "The failing disks, and the ports of bonds that have no link.", .omitEmpty,
+            "status.hardwareFaults", "Failing disks, ports of bonds without a link, and a failed boot loader update.",
+            .omitEmpty,
             .count(0...16))
         public let failingComponents = EdgeHost.fields.failingComponents
         public let datastore = Field<DatastoreStatus?>(
@@ -55,8 +61,13 @@ public struct HostMachine: TypedResource, JSONView {
             "status.content", "What a control-plane host keeps for its site.", .extensible)
         public let updateHold = Field<UpdateHold?>(
             "status.updateHold", "The hold on updates that was set in the host's local UI.", .extensible)
+        public let requestedDisruption = Field<DisruptionRequest?>(
+            "status.requestedDisruption", "The last restart or power-off that a user has asked the agent for.",
+            .extensible)
+        public let shutdownStatus = Field<SiteShutdown?>(
+            "status.shutdown", "The last shutdown of the site that the host has taken part in.", .extensible)
         public let isRebooting = Field<Bool>(
-            "status.rebooting", "Whether a user has asked for a reboot that has not ended yet.", .omitEmpty)
+            "status.rebooting", "Whether the host is going down at a user's request.", .omitEmpty)
         public let epoch = Field<Int?>("status.epoch", "The highest epoch that the agent has seen.")
         public let leaseTransitions = Field<Int>(
             "status.leaseTransitions", "The highest number of lease transitions that the agent has seen in that epoch.")
