@@ -35,16 +35,14 @@ extension ImageFile {
         index += [UInt8](repeating: 0, count: (alignment - excess) % alignment)
         index += listed
 
-        var json = header.json
-        json["fileSystemBytes"] = JSONValue(fileSystem.size)
-        json["fileSystemDigest"] = .string(hash.prefixed)
-        json["indexDigest"] = .string(SHA256Digest.prefixed(of: index))
-        json["inventoryBytes"] = JSONValue(listed.count)
-        if let verifier = try key?.verifier {
-            json["signer"] = .string(verifier.keyID)
-            json["signerKey"] = .string(try verifier.pem.text)
-        }
-        let trailer = try index + footer(with: json.encoded, signedBy: key)
+        var stored = header.stored
+        stored.fileSystemBytes = Int64(fileSystem.size)
+        stored.fileSystemDigest = hash.prefixed
+        stored.indexDigest = SHA256Digest.prefixed(of: index)
+        stored.inventoryBytes = Int64(listed.count)
+        stored.signer = try key?.verifier.keyID
+        stored.signerKey = try key?.verifier.pem.text
+        let trailer = try index + footer(with: stored.json.encoded, signedBy: key)
         try await files.append(path, trailer, mode: 0o644)
         hash.update(trailer)
         guard let digest = Digest(hash.prefixed) else { preconditionFailure("SHA-256 yields a valid digest") }

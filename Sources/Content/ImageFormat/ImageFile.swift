@@ -57,11 +57,9 @@ public struct ImageFile: Sendable {
         guard start >= 0 else { return nil }
         let footer = try await bytes.read(start..<bytes.size)
         guard Array(footer.suffix(Self.magic.count)) == Self.magic else { return nil }
-        guard let json = try? JSONValue(parsing: Array(footer.prefix(Self.headerSize))),
-            let header = ImageHeader(json: json),
-            let fileSystemDigest = json["fileSystemDigest"]?.stringValue.flatMap({ Digest($0) }),
-            let indexDigest = json["indexDigest"]?.stringValue.flatMap({ Digest($0) }),
-            let size = json["fileSystemBytes"]?.intValue.map({ Int64($0) }), (0...start).contains(size),
+        let stored = ImageHeaderFormat(json: (try? JSONValue(parsing: Array(footer.prefix(Self.headerSize)))) ?? [:])
+        guard let header = ImageHeader(stored), let fileSystemDigest = Digest(stored.fileSystemDigest),
+            let indexDigest = Digest(stored.indexDigest), let size = stored.fileSystemBytes, (0...start).contains(size),
             start - size <= Int64(ChunkIndex.sizeLimit + Self.alignment)
         else { throw Self.damage("its header is malformed") }
         self.header = header
@@ -69,10 +67,10 @@ public struct ImageFile: Sendable {
         self.footer = footer
         self.fileSystemDigest = fileSystemDigest
         self.indexDigest = indexDigest
-        signer = json["signer"]?.stringValue.map { $0.filter(\.isHexDigit) }
-        signerKey = json["signerKey"]?.stringValue.flatMap { try? SignatureVerifier(pem: PEM(text: $0)) }
+        signer = stored.signer.map { $0.filter(\.isHexDigit) }
+        signerKey = stored.signerKey.flatMap { try? SignatureVerifier(pem: PEM(text: $0)) }
         indexRange = size..<start
-        inventorySize = Int64(json["inventoryBytes"]?.intValue ?? 0)
+        inventorySize = stored.inventoryBytes
     }
 
     /// The size of the whole file in bytes.

@@ -3,32 +3,7 @@ public import OCI
 
 /// What an image file contains, and for which machines.
 public struct ImageHeader: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable, CaseIterable {
-        /// An operating system, which is written to a slot.
-        case system
-        /// Kubernetes, as a system extension.
-        case kubernetes
-        /// The program `corbel-agent`, which replaces that of the OS image.
-        case agent
-
-        /// The kind as messages name it, with its article.
-        public var noun: String {
-            switch self {
-            case .system: "an OS image"
-            case .kubernetes: "a Kubernetes image"
-            case .agent: "an agent image"
-            }
-        }
-
-        /// The type of the artifact in a registry.
-        public var mediaType: MediaType {
-            switch self {
-            case .system: .systemImage
-            case .kubernetes: .kubernetesImage
-            case .agent: .agentImage
-            }
-        }
-    }
+    public typealias Kind = ImageHeaderFormat.Kind
 
     public var kind: Kind
     public var name: String
@@ -53,21 +28,42 @@ public struct ImageHeader: Sendable, Hashable {
     }
 }
 
+extension ImageHeader.Kind {
+    /// The kind as messages name it, with its article.
+    public var noun: String {
+        switch self {
+        case .system: "an OS image"
+        case .kubernetes: "a Kubernetes image"
+        case .agent: "an agent image"
+        }
+    }
+
+    /// The type of the artifact in a registry.
+    public var mediaType: MediaType {
+        switch self {
+        case .system: .systemImage
+        case .kubernetes: .kubernetesImage
+        case .agent: .agentImage
+        }
+    }
+}
+
 extension ImageHeader {
-    init?(json: JSONValue) {
-        guard let kind = json["kind"]?.stringValue.flatMap({ Kind(rawValue: $0) }),
-            let name = json["name"]?.stringValue, let version = json["version"]?.stringValue,
-            let architecture = json["architecture"]?.stringValue,
+    init?(_ stored: ImageHeaderFormat) {
+        guard let kind = stored.kind, let name = stored.name, let version = stored.version,
+            let architecture = stored.architecture,
             // These are shown in terminals before anything is verified.
             (name + version + architecture).utf8.allSatisfy({ (0x20...0x7E).contains($0) })
         else { return nil }
         self.init(kind: kind, name: name, version: version, architecture: architecture)
     }
 
-    var json: JSONValue {
-        [
-            "kind": .string(kind.rawValue), "name": .string(name), "version": .string(version),
-            "architecture": .string(architecture),
-        ]
+    var stored: ImageHeaderFormat {
+        var stored = ImageHeaderFormat()
+        stored.kind = kind
+        stored.name = name
+        stored.version = version
+        stored.architecture = architecture
+        return stored
     }
 }

@@ -1,5 +1,5 @@
 import ContentStore
-import CorbelAPI
+public import CorbelAPI
 public import Effects
 public import ImageFormat
 public import Logging

@@ -2,21 +2,19 @@ public import CorbelAPI
 public import HubSync
 public import ResourceClient
 
-/// A user's request to one host, for its logs, the state of its site, a restart, a reset or its erasure.
+/// A user's request to one host, for its logs, the state of its site, a restart, a shutdown, a reset or its erasure.
 ///
 /// A request is an annotation of the EdgeHost, which the hub pushes through the host's session. So it also reaches a
 /// host whose cluster is down, or that has none.
 ///
-///     corbel.dev/logs        {"id", "expires", "sinceSeconds", "response"?}
-///     corbel.dev/site-state  {"id", "expires", "site", "response"?}
-///     corbel.dev/restart     {"id", "expires", "bootID", "response"?}
-///     corbel.dev/reset       {"id", "expires", "reset", "response"?}
-///     corbel.dev/erase       {"id", "expires", "confirm", "response"?}
-///     corbel.dev/replace-key {"id", "expires", "replacement", "response"?}
+/// The annotation is `corbel.dev/KIND`, and its value is a `SessionFormat.Request`.
 public struct HostRequest: Sendable {
     /// The kinds of requests. A host runs one of each at a time.
     public enum Kind: String, Sendable, CaseIterable {
         case logs, restart, reset, erase
+        case powerOff = "power-off"
+        /// Of the whole site.
+        case shutdown
         case siteState = "site-state"
         case replaceKey = "replace-key"
 
@@ -35,7 +33,8 @@ public struct HostRequest: Sendable {
     public static let usualLifetime = Duration.seconds(900)
 
     public let kind: Kind
-    private(set) var json: JSONValue
+    private var content: SessionFormat.Request
+    var json: JSONValue { content.json }
 
     /// Creates a request for the logs of the last `time`.
     ///
@@ -43,62 +42,81 @@ public struct HostRequest: Sendable {
     ///   - id: A random string.
     ///   - expires: When the hub stops delivering the request.
     public static func logs(of time: Duration, id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.logs, id, expires, "sinceSeconds", .integer(time.components.seconds))
+        HostRequest(.logs, id, expires) { $0.sinceSeconds = Int(time.components.seconds) }
     }
 
     /// Creates a request to a control-plane host for the nodes, workloads and events of its site.
     public static func siteState(id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.siteState, id, expires, "site", true)
+        HostRequest(.siteState, id, expires) { $0.wantsSite = true }
     }
 
     /// Creates a request to restart a host if its boot ID is still `bootID`. This makes the request idempotent.
-    public static func restart(endingBoot bootID: String, id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.restart, id, expires, "bootID", .string(bootID))
+    ///
+    /// - Parameters:
+    ///   - staysOff: Whether the host switches itself off instead.
+    ///   - isForced: Whether it does so at once, without a `DisruptionRequest`.
+    public static func restart(
+        endingBoot bootID: String, staysOff: Bool = false, isForced: Bool = false, id: String, expires: Timestamp
+    ) -> HostRequest {
+        HostRequest(staysOff ? .powerOff : .restart, id, expires) {
+            $0.bootID = bootID
+            $0.isForced = isForced
+        }
+    }
+
+    /// Creates a request to a control-plane host to shut its site down. It expires after two minutes.
+    public static func shutdown(_ shutdown: SiteShutdown, endingBoot bootID: String, id: String) -> HostRequest {
+        HostRequest(.shutdown, id, shutdown.startedAt + .seconds(120)) {
+            $0.bootID = bootID
+            $0.shutdown = shutdown
+        }
     }
 
     /// Creates a request to remove Kubernetes from a host that no cluster has claimed, and to restart it.
     public static func reset(id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.reset, id, expires, "reset", true)
+        HostRequest(.reset, id, expires) { $0.isReset = true }
     }
 
     /// Creates a request to destroy the data of a host that no cluster has claimed. A host refuses another's name.
     public static func erase(confirming host: String, id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.erase, id, expires, "confirm", .string(host))
+        HostRequest(.erase, id, expires) { $0.confirmedHost = host }
     }
 
     /// Creates a request to trust another key for images.
     public static func replaceKey(_ replacement: ImageKeyReplacement, id: String, expires: Timestamp) -> HostRequest {
-        HostRequest(.replaceKey, id, expires, "replacement", replacement.json)
+        HostRequest(.replaceKey, id, expires) { $0.replacement = replacement.json }
     }
 
-    private init(_ kind: Kind, _ id: String, _ expires: Timestamp, _ field: String, _ value: JSONValue) {
+    private init(_ kind: Kind, _ id: String, _ expires: Timestamp, _ fill: (inout SessionFormat.Request) -> Void) {
         self.kind = kind
-        json = ["id": .string(id), "expires": .string(expires.rfc3339), field: value]
+        content = SessionFormat.Request(with: fill)
+        content.id = id
+        content.expires = expires
     }
 
     fileprivate init?(_ kind: Kind, of host: EdgeHost) {
         guard let text = host.annotation(kind.annotation), let json = try? JSONValue(parsing: text),
-            json["id"]?.stringValue != nil
+            SessionFormat.Request(json: json).has(\.id)
         else { return nil }
         self.kind = kind
-        self.json = json
+        content = SessionFormat.Request(json: json)
     }
 
     /// Distinguishes the request from earlier and later ones.
-    public var id: String { json["id"]?.stringValue ?? "" }
+    public var id: String { content.id }
 
     /// The boot that a restart ends.
-    public var bootID: String? { json["bootID"]?.stringValue }
+    public var bootID: String? { content.bootID }
 
     /// Whether the request is no longer delivered. A host that reconnects after days must not restart unexpectedly.
     public func hasExpired(at now: Timestamp) -> Bool {
-        json["expires"]?.stringValue.flatMap(Timestamp.init(rfc3339:)).map { $0 <= now } ?? true
+        content.expires.map { $0 <= now } ?? true
     }
 
     /// The host's response: why it has failed, or empty after its logs or its reset. `nil` while it is pending.
     public internal(set) var response: String? {
-        get { json["response"]?.stringValue }
-        set { json["response"] = newValue.map { .string($0) } }
+        get { content.response }
+        set { content.response = newValue }
     }
 
     /// The merge patch that writes the request into its EdgeHost, replacing an earlier one of its kind.

@@ -7,9 +7,10 @@ struct APICompatibilityTests {
     private static let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appendingPathComponent("schema.tsv")
 
-    @Test("The kinds have changed only in compatible ways, and the record is up to date")
+    @Test("Kinds and formats have changed only in compatible ways, and the record is up to date")
     func kindsAreCompatible() throws {
-        let current = RecordedSchema(ResourceRegistry.hub.definitions.filter { !$0.isBuiltIn })
+        let current = RecordedSchema(
+            ResourceRegistry.hub.definitions.filter { !$0.isBuiltIn }, formats: Formats.schemas)
         let recorded = RecordedSchema(text: try String(contentsOf: Self.file, encoding: .utf8))
         let problems = current.incompatibilities(with: recorded)
         try #require(problems.isEmpty, "\(problems.joined(separator: "\n"))")
@@ -47,6 +48,10 @@ struct APICompatibilityTests {
             #expect(found.count == 1 && found[0].contains(message), "\(message): \(found)")
         }
         #expect(RecordedSchema([]).incompatibilities(with: RecordedSchema([Pack.definition])).count == 1)
+        var journal = JournalFormat.fieldSchema
+        let before = RecordedSchema([], formats: ["Journal": journal])
+        journal.properties["progress"]?.properties["awaitsHub"] = nil
+        #expect(RecordedSchema([], formats: ["Journal": journal]).incompatibilities(with: before).count == 1)
     }
 
     @Test("A new field with a capability, a new value and a wider bound are compatible")

@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// What clients and agents rely on in the kinds: each field with its constraints, but without its description.
+/// What clients and agents rely on in kinds and formats: each field with its constraints, but without its description.
 ///
 /// As text, each line has a path and its attributes, separated by tabs:
 ///
@@ -14,7 +14,8 @@ struct RecordedSchema: Equatable {
 
     private var fields: [String: Attributes] = [:]
 
-    init(_ definitions: [ResourceDefinition]) {
+    init(_ definitions: [ResourceDefinition], formats: [String: Schema] = [:]) {
+        for (name, schema) in formats { add(schema, at: "format/\(name) ", isRequired: false) }
         for kind in definitions {
             let root = "\(kind.kind).\(kind.groupVersion) "
             add(kind.schema, at: root, isRequired: false)

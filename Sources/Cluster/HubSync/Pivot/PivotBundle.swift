@@ -125,16 +125,19 @@ public struct PivotBundle: Sendable, Hashable {
 }
 
 extension PivotBundle {
-    /// Returns the bundle as the endpoint serves it: `{epoch, digest, moved: [object], copied: [object]}`.
+    /// Returns the bundle as the endpoint serves it.
     public func json(_ status: PivotStatus) -> JSONValue {
-        [
-            "epoch": JSONValue(status.epoch), "digest": .string(digest), "moved": .array(moved.map(\.json)),
-            "copied": .array(copied.map(\.json)),
-        ]
+        var sent = PivotBundleFormat()
+        sent.epoch = status.epoch
+        sent.digest = digest
+        sent.moved = moved
+        sent.copied = copied
+        return sent.json
     }
 
     public init(json: JSONValue) {
-        moved = (json["moved"]?.arrayValue ?? []).map(Unstructured.init(json:))
-        copied = (json["copied"]?.arrayValue ?? []).map(Unstructured.init(json:))
+        let sent = PivotBundleFormat(json: json)
+        moved = sent.moved
+        copied = sent.copied
     }
 }

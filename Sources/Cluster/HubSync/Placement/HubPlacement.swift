@@ -3,23 +3,7 @@ public import CorbelAPI
 /// What a hub that runs on its own hosts tells each of them: where the hubs are, and the host's part in running them
 /// (`docs/decisions/local-management.md`).
 public struct HubPlacement: Sendable, Hashable {
-    /// A host's part in running the hub.
-    public enum Role: String, Sendable, CaseIterable {
-        /// It runs no hub, and keeps none of the hub's data.
-        case client
-        /// It runs the only hub, over SQLite.
-        case first
-        /// It moves the objects from SQLite to a new etcd.
-        case migrating
-        /// It waits to be added to that etcd, and has no data of an earlier membership.
-        case candidate
-        /// Its member of etcd is catching up.
-        case learner
-        /// It runs a voting member of etcd, and a hub.
-        case voter
-        /// It makes its member the only one. Only a user gives a host this role.
-        case recovering
-    }
+    public typealias Role = PlacementFormat.Role
 
     /// A host posts `{"hasData": true}` here if it has the data of a member, and gets its placement.
     public static let path = "/registration/v1alpha1/placement"
@@ -46,25 +30,29 @@ public struct HubPlacement: Sendable, Hashable {
 
     /// Returns `nil` if there is no role that this release knows.
     public init?(json: JSONValue) {
-        guard let role = Role(rawValue: json["role"]?.stringValue ?? "") else { return nil }
+        let stored = PlacementFormat(json: json)
+        guard let role = stored.role else { return nil }
         self.role = role
-        hubs = json["hubs"]?.stringList ?? []
-        endpoint = json["endpoint"]?.stringValue
-        initialCluster = json["initialCluster"]?.stringValue
-        storeCA = json["storeCA"]?.stringValue
-        storeCAKey = json["storeCAKey"]?.stringValue
-        recoveryKey = json["recoveryKey"]?.stringValue
-        wait = json["wait"]?.stringValue
+        hubs = stored.hubs
+        endpoint = stored.endpoint
+        initialCluster = stored.initialCluster
+        storeCA = stored.storeCA
+        storeCAKey = stored.storeCAKey
+        recoveryKey = stored.recoveryKey
+        wait = stored.wait
     }
 
     public var json: JSONValue {
-        let texts: [String: String?] = [
-            "role": role.rawValue, "endpoint": endpoint, "initialCluster": initialCluster, "storeCA": storeCA,
-            "storeCAKey": storeCAKey, "recoveryKey": recoveryKey, "wait": wait,
-        ]
-        var json = JSONValue(texts.compactMapValues { $0 })
-        json["hubs"] = JSONValue(hubs)
-        return json
+        var stored = PlacementFormat()
+        stored.role = role
+        stored.hubs = hubs
+        stored.endpoint = endpoint
+        stored.initialCluster = initialCluster
+        stored.storeCA = storeCA
+        stored.storeCAKey = storeCAKey
+        stored.recoveryKey = recoveryKey
+        stored.wait = wait
+        return stored.json
     }
 
     /// Returns the URL at which other members of etcd reach the one on a host.

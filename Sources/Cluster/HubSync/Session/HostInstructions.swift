@@ -24,22 +24,24 @@ public struct HostInstructions: Sendable, Hashable {
         move = host.move
     }
 
-    init(json: JSONValue) {
-        resourceVersion = json["resourceVersion"]?.stringValue ?? ""
-        task = json["task"].flatMap(HostTask.init(json:))
-        restore = json["restore"].map { RestoreRequest(json: $0) }
-        isFenced = json["fenced"] == true
-        move = json["move"].map { MoveState(json: $0) }
-        requests = json["requests"]
+    init(sent: SessionFormat) {
+        resourceVersion = sent.resourceVersion ?? ""
+        task = sent.task
+        restore = sent.restore
+        isFenced = sent.isFenced
+        move = sent.move
+        requests = sent.requests.encodedField
     }
 
-    var json: JSONValue {
-        var json: JSONValue = ["resourceVersion": .string(resourceVersion)]
-        json["task"] = task?.json
-        json["restore"] = restore?.json
-        json["move"] = move?.json
-        json["requests"] = requests
-        if isFenced { json["fenced"] = true }
-        return json
+    var message: SessionFormat {
+        var sent = SessionFormat()
+        sent.type = .host
+        sent.resourceVersion = resourceVersion
+        sent.task = task
+        sent.restore = restore
+        sent.isFenced = isFenced
+        sent.move = move
+        sent.requests = requests.flatMap([String: SessionFormat.Request].decodeField)
+        return sent
     }
 }

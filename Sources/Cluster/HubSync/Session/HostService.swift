@@ -17,11 +17,12 @@ public enum HostService: Sendable, Hashable {
 
     /// - Throws: `badRequest`, which names the parameter.
     public init(json: JSONValue) throws(StatusError) {
-        switch json["name"]?.stringValue {
-        case "shell": self = .shell(user: json["user"]?.stringValue ?? "")
+        let sent = SessionFormat.Service(json: json)
+        switch sent.name {
+        case "shell": self = .shell(user: sent.user)
         case "journal": self = .journal(try JournalQuery { json[$0]?.stringValue })
         case "diagnosis": self = .diagnosis
-        case "start": self = .start(unit: json["unit"]?.stringValue ?? "")
+        case "start": self = .start(unit: sent.unit)
         case "power": self = .power
         case "install": self = .install
         default:
@@ -30,17 +31,22 @@ public enum HostService: Sendable, Hashable {
     }
 
     public var json: JSONValue {
+        var sent = SessionFormat.Service()
         switch self {
-        case .shell(let user): return ["name": "shell", "user": .string(user)]
+        case .shell(let user):
+            sent.name = "shell"
+            sent.user = user
         case .journal(let query):
-            var json: JSONValue = ["name": "journal"]
-            for (name, value) in query.parameters { json[name] = .string(value) }
-            return json
-        case .diagnosis: return ["name": "diagnosis"]
-        case .power: return ["name": "power"]
-        case .install: return ["name": "install"]
-        case .start(let unit): return ["name": "start", "unit": .string(unit)]
+            sent.name = "journal"
+            for (name, value) in query.parameters { sent.json[name] = .string(value) }
+        case .diagnosis: sent.name = "diagnosis"
+        case .power: sent.name = "power"
+        case .install: sent.name = "install"
+        case .start(let unit):
+            sent.name = "start"
+            sent.unit = unit
         }
+        return sent.json
     }
 }
 

@@ -2,16 +2,7 @@ public import CorbelAPI
 
 /// What the hub pushes to a host. A session is the response to `GET` ``sessionPath``, with one message on each line.
 ///
-///     {"type": "hello", "heartbeatMilliseconds", "reconnectMilliseconds", "outdated"?}
-///     {"type": "host", "resourceVersion", "task"?, "restore"?, "fenced"?, "move"?, "requests"?}
-///     {"type": "changed", "kind", "namespace", "name", "resourceVersion"?}
-///     {"type": "resync"}
-///     {"type": "keys", "digest"}
-///     {"type": "connect", "cluster", "id"}
-///     {"type": "serve", "id", "service"}
-///     {"type": "dryRun", "id"}
-///
-/// A session starts with the first two. See `docs/decisions/sessions.md`.
+/// `SessionFormat` declares the fields. A session starts with `hello` and `host`. See `docs/decisions/sessions.md`.
 public enum HubMessage: Sendable, Hashable {
     /// How often the host sends heartbeats, and over which period hosts spread their first attempts to reconnect.
     /// `outdated` has the positions of the request's ``CachedVersion``s that differ; `nil` stands for all.
@@ -45,55 +36,62 @@ public enum HubMessage: Sendable, Hashable {
 
     /// Returns `nil` for a message that only a later release knows.
     public init?(json: JSONValue) {
-        func text(_ field: String) -> String { json[field]?.stringValue ?? "" }
-        func period(_ field: String) -> Duration { .milliseconds(min(max(json[field]?.intValue ?? 0, 100), 600_000)) }
-        switch text("type") {
-        case "hello":
+        func period(_ milliseconds: Int) -> Duration { .milliseconds(min(max(milliseconds, 100), 600_000)) }
+        let sent = SessionFormat(json: json)
+        switch sent.type {
+        case .hello:
             self = .hello(
-                heartbeatInterval: period("heartbeatMilliseconds"), reconnectWindow: period("reconnectMilliseconds"),
-                outdated: json["outdated"]?.arrayValue?.compactMap(\.intValue))
-        case "host": self = .host(HostInstructions(json: json))
-        case "changed":
-            guard let kind = Self.reportedKinds.first(where: { $0.kind == text("kind") }) else { return nil }
-            let key = ObjectKey(kind, namespace: text("namespace"), name: text("name"))
-            self = .changed(key, resourceVersion: json["resourceVersion"]?.stringValue)
-        case "resync": self = .resync
-        case "keys": self = .keys(digest: text("digest"))
-        case "connect": self = .connect(cluster: text("cluster"), id: text("id"))
-        case "serve":
-            guard let service = try? HostService(json: json["service"] ?? [:]) else { return nil }
-            self = .serve(service, id: text("id"))
-        case "dryRun": self = .dryRun(id: text("id"))
-        default: return nil
+                heartbeatInterval: period(sent.heartbeatMilliseconds),
+                reconnectWindow: period(sent.reconnectMilliseconds),
+                outdated: sent.outdated)
+        case .host: self = .host(HostInstructions(sent: sent))
+        case .changed:
+            guard let kind = Self.reportedKinds.first(where: { $0.kind == sent.kind }) else { return nil }
+            let key = ObjectKey(kind, namespace: sent.namespace, name: sent.name)
+            self = .changed(key, resourceVersion: sent.resourceVersion)
+        case .resync: self = .resync
+        case .keys: self = .keys(digest: sent.digest)
+        case .connect: self = .connect(cluster: sent.cluster, id: sent.id)
+        case .serve:
+            guard let service = try? HostService(json: sent.service.json) else { return nil }
+            self = .serve(service, id: sent.id)
+        case .dryRun: self = .dryRun(id: sent.id)
+        case nil: return nil
         }
     }
 
     public var json: JSONValue {
+        var sent = SessionFormat()
         switch self {
         case .hello(let interval, let window, let outdated):
-            var json: JSONValue = [
-                "type": "hello", "heartbeatMilliseconds": JSONValue(Int(interval / .milliseconds(1))),
-                "reconnectMilliseconds": JSONValue(Int(window / .milliseconds(1))),
-            ]
-            json["outdated"] = outdated.map { .array($0.map { JSONValue($0) }) }
-            return json
-        case .host(let instructions):
-            var json = instructions.json
-            json["type"] = "host"
-            return json
+            sent.type = .hello
+            sent.heartbeatMilliseconds = Int(interval / .milliseconds(1))
+            sent.reconnectMilliseconds = Int(window / .milliseconds(1))
+            sent.outdated = outdated
+        case .host(let instructions): sent = instructions.message
         case .changed(let key, let version):
-            var json: JSONValue = [
-                "type": "changed", "kind": .string(key.kind.kind), "namespace": .string(key.namespace),
-                "name": .string(key.name),
-            ]
-            json["resourceVersion"] = version.map { .string($0) }
-            return json
-        case .resync: return ["type": "resync"]
-        case .keys(let digest): return ["type": "keys", "digest": .string(digest)]
-        case .connect(let cluster, let id): return ["type": "connect", "cluster": .string(cluster), "id": .string(id)]
-        case .serve(let service, let id): return ["type": "serve", "id": .string(id), "service": service.json]
-        case .dryRun(let id): return ["type": "dryRun", "id": .string(id)]
+            sent.type = .changed
+            sent.kind = key.kind.kind
+            sent.namespace = key.namespace
+            sent.name = key.name
+            sent.resourceVersion = version
+        case .resync: sent.type = .resync
+        case .keys(let digest):
+            sent.type = .keys
+            sent.digest = digest
+        case .connect(let cluster, let id):
+            sent.type = .connect
+            sent.cluster = cluster
+            sent.id = id
+        case .serve(let service, let id):
+            sent.type = .serve
+            sent.service = SessionFormat.Service(json: service.json)
+            sent.id = id
+        case .dryRun(let id):
+            sent.type = .dryRun
+            sent.id = id
         }
+        return sent.json
     }
 
     /// The message as a line of a session.

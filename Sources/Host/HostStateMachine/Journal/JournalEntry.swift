@@ -20,30 +20,38 @@ public enum JournalEntry: Sendable, Hashable {
 
 extension JournalEntry {
     var json: JSONValue {
+        var stored = JournalFormat()
         switch self {
-        case .progress(let progress): ["progress": progress.json]
-        case .finished(let status): ["finished": status.json]
-        case .leftCluster(let status): ["leftCluster": status.json]
-        case .running(let state): ["running": state?.json ?? .null]
-        case .fencingToken(let token): ["fencingToken": token.json]
-        case .failedImage(let digest): ["failedImage": .string(digest)]
-        case .clearedImage(let digest): ["clearedImage": .string(digest)]
-        case .committed(let slot): ["committed": .string(slot.rawValue)]
+        case .progress(let progress): stored.progress = JournalFormat.Progress(json: progress.json)
+        case .finished(let status): stored.finished = status
+        case .leftCluster(let status): stored.leftCluster = status
+        case .running(let state): return [JournalFormat.fields.running.key: state?.json ?? .null]
+        case .fencingToken(let token):
+            stored.fencingToken = JournalFormat.Token {
+                $0.epoch = token.epoch
+                $0.leaseTransitions = token.leaseTransitions
+            }
+        case .failedImage(let digest): stored.failedImage = digest
+        case .clearedImage(let digest): stored.clearedImage = digest
+        case .committed(let slot): stored.committed = slot
         }
+        return stored.json
     }
 
     init?(json: JSONValue) {
-        guard let fields = json.objectValue, fields.count == 1, let (name, value) = fields.first else { return nil }
+        guard let members = json.objectValue, members.count == 1, let (name, value) = members.first else { return nil }
+        let stored = JournalFormat(json: json)
+        let fields = JournalFormat.fields
         let entry: JournalEntry? =
             switch name {
-            case "progress": TaskProgress(json: value).map(JournalEntry.progress)
-            case "finished": HostTaskStatus(json: value).map(JournalEntry.finished)
-            case "leftCluster": HostTaskStatus(json: value).map(JournalEntry.leftCluster)
-            case "running": value.isNull ? .running(nil) : HostState.decodeField(value).map(JournalEntry.running)
-            case "fencingToken": FencingToken(json: value).map(JournalEntry.fencingToken)
-            case "failedImage": value.stringValue.map(JournalEntry.failedImage)
-            case "clearedImage": value.stringValue.map(JournalEntry.clearedImage)
-            case "committed": value.stringValue.flatMap(Slot.init).map(JournalEntry.committed)
+            case fields.progress.key: TaskProgress(json: value).map(JournalEntry.progress)
+            case fields.finished.key: stored.finished.map(JournalEntry.finished)
+            case fields.leftCluster.key: stored.leftCluster.map(JournalEntry.leftCluster)
+            case fields.running.key: value.isNull ? .running(nil) : stored.running.map(JournalEntry.running)
+            case fields.fencingToken.key: FencingToken(stored: stored.fencingToken).map(JournalEntry.fencingToken)
+            case fields.failedImage.key: stored.failedImage.map(JournalEntry.failedImage)
+            case fields.clearedImage.key: stored.clearedImage.map(JournalEntry.clearedImage)
+            case fields.committed.key: stored.committed.map(JournalEntry.committed)
             default: nil
             }
         guard let entry else { return nil }
@@ -52,12 +60,8 @@ extension JournalEntry {
 }
 
 extension FencingToken {
-    fileprivate var json: JSONValue { ["epoch": JSONValue(epoch), "leaseTransitions": JSONValue(leaseTransitions)] }
-
-    fileprivate init?(json: JSONValue) {
-        guard let epoch = json["epoch"]?.intValue, let transitions = json["leaseTransitions"]?.intValue else {
-            return nil
-        }
+    fileprivate init?(stored: JournalFormat.Token?) {
+        guard let epoch = stored?.epoch, let transitions = stored?.leaseTransitions else { return nil }
         self.init(epoch: epoch, leaseTransitions: transitions)
     }
 }

@@ -2,42 +2,7 @@ public import CorbelAPI
 
 /// The progress of a task, as kept in the journal.
 public struct TaskProgress: Sendable, Hashable {
-    /// A step of a task. The `StepSequence` defines which steps each task type takes, and in which order.
-    public enum Step: String, Sendable, Hashable, CaseIterable {
-        case downloading, writing
-        /// Checks the version of the next Kubernetes, and imports its container images. Runs the stages that follow the
-        /// writing of a slot.
-        case importing
-        /// Waits for the gate. Earlier steps disrupt nothing and can be abandoned; once past the gate, a task runs to
-        /// its end.
-        case prepared
-        case switchingAgent, snapshotting, applying, rebooting, configuring, restarting, validating
-        // The rollback.
-        case returningAgent, undoing, configuringBack, restartingBack, rebootingBack
-        /// Returns to the committed slot.
-        case returning
-        /// Waits until the host is healthy in its previous state.
-        case settling
-
-        public var isRollingBack: Bool {
-            switch self {
-            case .returningAgent, .undoing, .configuringBack, .restartingBack, .rebootingBack, .returning, .settling:
-                true
-            default: false
-            }
-        }
-
-        /// Whether the task can still be dropped without affecting what the host runs.
-        public var isBeforeGate: Bool {
-            switch self {
-            case .downloading, .writing, .importing, .prepared: true
-            default: false
-            }
-        }
-
-        /// Whether the step is retried forever, because there is no other state to fall back to.
-        var isUnlimited: Bool { self == .rebooting || self == .rebootingBack || self == .returning }
-    }
+    public typealias Step = JournalFormat.Step
 
     public var task: HostTask
     public var step: Step
@@ -134,4 +99,25 @@ public struct TaskProgress: Sendable, Hashable {
 
 extension HostState {
     fileprivate var kubernetesMinor: [Substring] { Array(self.kubernetesVersion.split(separator: ".").prefix(2)) }
+}
+
+extension TaskProgress.Step {
+    public var isRollingBack: Bool {
+        switch self {
+        case .returningAgent, .undoing, .configuringBack, .restartingBack, .rebootingBack, .returning, .settling:
+            true
+        default: false
+        }
+    }
+
+    /// Whether the task can still be dropped without affecting what the host runs.
+    public var isBeforeGate: Bool {
+        switch self {
+        case .downloading, .writing, .importing, .prepared: true
+        default: false
+        }
+    }
+
+    /// Whether the step is retried forever, because there is no other state to fall back to.
+    var isUnlimited: Bool { self == .rebooting || self == .rebootingBack || self == .returning }
 }

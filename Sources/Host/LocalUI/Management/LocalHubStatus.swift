@@ -1,3 +1,4 @@
+public import CorbelAPI
 public import HubSync
 import WebUI
 

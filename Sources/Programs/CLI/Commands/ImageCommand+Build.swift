@@ -1,4 +1,5 @@
 import ArgumentParser
+import CorbelAPI
 import Distributions
 import Effects
 import EffectsLinux
