@@ -15,7 +15,8 @@ public enum Reconcilers {
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
                 RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(), ClusterDNSReconciler(),
-                ImageFallbackReconciler(term: term), FencingReconciler(),
+                ImageFallbackReconciler(term: term), DisruptionReconciler(term: term), FencingReconciler(),
+                SiteShutdownReconciler(),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }
@@ -27,8 +28,11 @@ public enum Reconcilers {
         for cluster in snapshot.list(Cluster.self) {
             let scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
             let updates = scope.updates.filter(\.mayBeUnderWay)
-            // The removal of a host first waits for a poll, which starts it.
-            if !updates.isEmpty || snapshot.waits.contains(.probeFailed) { queries += ProbeGate(scope).queries }
+            // Outside an update, polling starts when something waits for a probe.
+            let hasRequests = scope.hostMachines.contains { $0.disruptions.contains { $0.phase == .pending } }
+            if !updates.isEmpty || hasRequests || snapshot.waits.contains(.probeFailed) {
+                queries += ProbeGate(scope).queries
+            }
             for update in updates where update.layerRollout != nil {
                 guard let target: ClusterRevision = scope.find(update.toRevision) else { continue }
                 queries += LayerRollout(of: update, to: target, scope, now: Timestamp(seconds: 0)).queries

@@ -6,6 +6,7 @@
 ///     maintenance                 yes                      no                 blocked
 ///     abandoned                   no                       yes                blocked
 ///     cordoned, disrupted         yes                      yes                deferred
+///     outOfService                yes                      yes                blocked
 ///     stalled, unready, leaving   yes                      yes                blocked
 public enum Availability: Sendable, Hashable, CaseIterable {
     case available
@@ -14,11 +15,13 @@ public enum Availability: Sendable, Hashable, CaseIterable {
     /// Has a disruptive task, but stays up because the datastore needs its vote. It must not block others, because it
     /// may be waiting for them to repair or remove an unhealthy member.
     case awaitingQuorum
-    /// Is up, but a user may switch it off at any moment.
+    /// Is in maintenance, and waits for its turn to be drained.
     case maintenance
-    /// Is cordoned by an update, before or after its task.
+    /// Is drained for maintenance, or switched off, until a person brings it back.
+    case outOfService
+    /// Is being drained, or is returning, for a request that was admitted.
     case cordoned
-    /// Runs a task that may take it down.
+    /// Runs a task that may take it down, or restarts.
     case disrupted
     /// Like `disrupted`, but has reported no progress for longer than the task may take.
     case stalled

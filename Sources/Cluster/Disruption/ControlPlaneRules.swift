@@ -62,6 +62,18 @@ struct ControlPlaneRules {
                 unblockedBy: unhealthy.map { "the etcd member of \($0) becomes healthy" } ?? Self.thirdMember))
     }
 
+    /// No other host that votes is about to go down. One that awaits quorum goes as soon as its agent sees fit.
+    var otherVotersStay: Verdict {
+        let voting = quorum.healthyHosts
+        let leaving: [Availability] = [.cordoned, .disrupted, .awaitingQuorum, .outOfService, .leaving]
+        let other = hosts.first { $0.name != host && voting.contains($0.name) && leaving.contains($0.availability) }
+        guard voting.contains(host), let other else { return .allowed }
+        return .blocked(
+            Wait(
+                .hostDisrupted, "\(host) keeps its vote while \(other.name) may go down", on: other.key,
+                unblockedBy: other.maintenance?.unblockedBy ?? "\(other.name) is back, or has left"))
+    }
+
     var renewal: Verdict {
         (find(host)?.maintenance ?? hosts.compactMap(\.problem).first).map(Verdict.blocked) ?? .allowed
     }
@@ -117,7 +129,7 @@ struct ControlPlaneRules {
             switch other.availability {
             case _ where other.name == host: false
             case .disrupted: true
-            case .stalled: !unhealthy.contains(host) && !unhealthy.contains(other.name)
+            case .stalled, .outOfService: !unhealthy.contains(host) && !unhealthy.contains(other.name)
             default: false
             }
         }
@@ -125,6 +137,7 @@ struct ControlPlaneRules {
         return .deferred(
             Wait(
                 .waitingForHost, "the etcd member of \(host) is kept while that of \(busy.name) may be down",
-                on: busy.key, unblockedBy: "the agent of \(busy.name) finishes its task"))
+                on: busy.key,
+                unblockedBy: busy.maintenance?.unblockedBy ?? "the agent of \(busy.name) finishes its task"))
     }
 }

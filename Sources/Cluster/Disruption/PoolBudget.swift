@@ -15,6 +15,7 @@ public struct PoolBudget: Sendable {
     ///     reload              maxUnavailable   no other host is unavailable
     ///     restart             maxUnavailable   the same; no host is leaving; the quorum survives, or the only
     ///                                          voter's downtime is approved
+    ///     restartUnavailable  always           the quorum survives; no other voter is about to go down
     ///     remove              maxUnavailable   fault tolerance and the quorum survive
     ///     join                always           every host that has started to join is a healthy member
     ///     replace             always           the quorum survives
@@ -25,6 +26,8 @@ public struct PoolBudget: Sendable {
         case reload
         /// Restarts the host's services or reboots it, for the ClusterUpdate `update`.
         case restart(update: ObjectKey, allowsDowntime: Bool)
+        /// Restarts or switches off a host that is unavailable already, and so takes nothing more from its pool.
+        case restartUnavailable
         /// Admits a new host, or starts any other change of the membership.
         case join
         /// Starts to remove a host that its pool no longer needs.
@@ -39,7 +42,7 @@ public struct PoolBudget: Sendable {
 
     private let pool: String
     private let role: Role
-    private var hosts: [PoolHost]
+    private let hosts: [PoolHost]
 
     /// - Parameter hosts: In a stable order. If too many are cordoned, the first ones continue.
     public init(pool: String, role: Role, hosts: [PoolHost]) {
@@ -55,7 +58,7 @@ public struct PoolBudget: Sendable {
             switch operation {
             case .reload, .restart: return capacity(without: host, limit: limit, counting: \.countsAgainstUpdate)
             case .remove: return capacity(without: host, limit: limit, counting: \.countsAgainstRemoval)
-            case .join, .replace, .removeMember, .renewCertificates: return .allowed
+            case .restartUnavailable, .join, .replace, .removeMember, .renewCertificates: return .allowed
             }
         case .controlPlane(let quorum, let desiredSize):
             let rules = ControlPlaneRules(
@@ -66,6 +69,7 @@ public struct PoolBudget: Sendable {
             case .restart(let update, let allowsDowntime):
                 let uptime = allowsDowntime ? .allowed : rules.uptime(during: update)
                 return rules.stableMembership.and(uptime).and(others).and(rules.restart)
+            case .restartUnavailable: return rules.otherVotersStay.and(rules.restart)
             case .remove: return rules.faultTolerance.and(rules.removal)
             case .join: return rules.join
             case .replace: return rules.replacement
@@ -74,11 +78,6 @@ public struct PoolBudget: Sendable {
             case .renewCertificates: return rules.renewal
             }
         }
-    }
-
-    /// Counts `host` as leaving in later verdicts, before its deletion can be observed.
-    public mutating func recordRemoval(of host: String) {
-        for index in hosts.indices where hosts[index].name == host { hosts[index].availability = .leaving }
     }
 
     /// Allows `host` to go down while fewer than `limit` other hosts are unavailable.
@@ -113,8 +112,7 @@ public struct PoolBudget: Sendable {
 }
 
 extension PoolBudget {
-    /// Returns whether a user may restart a member, from what its site has last recorded. The host itself checks the
-    /// datastore's quorum.
+    /// Predicts whether a member's pool can spare it, from what its site has last reported.
     public static func verdict(onRestartOf host: String, in cluster: EdgeCluster) -> Verdict {
         let unavailable = cluster.unavailableHosts
         // A host that is unavailable or in maintenance takes nothing more from its pool.

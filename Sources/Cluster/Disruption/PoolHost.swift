@@ -6,7 +6,7 @@ public struct PoolHost: Sendable {
     public let name: String
     /// The object that a wait for this host refers to.
     public let key: ObjectKey
-    public internal(set) var availability: Availability
+    public let availability: Availability
     /// The wait for the end of the host's maintenance, whether the host is up or not.
     public let maintenance: Wait?
     /// Why a control-plane host that has started to join is not a healthy member.

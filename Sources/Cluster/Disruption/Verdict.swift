@@ -17,6 +17,9 @@ public enum Verdict: Sendable, Hashable {
         }
     }
 
+    /// The message of ``wait``.
+    public var message: String? { wait?.message }
+
     /// Returns the stricter of two verdicts, with the first wait.
     public func and(_ other: @autoclosure () -> Verdict) -> Verdict {
         switch self {

@@ -53,7 +53,7 @@ public struct EdgeClusterReconciler: Reconciler {
         return [
             fields.certificates.key, fields.controlPlaneMembers.key, fields.health.key, fields.hostCount.key,
             fields.kubernetesVersion.key, fields.layers.key, fields.site.key, RecordedWait.statusField.key,
-            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key,
+            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key, fields.disruptions.key,
         ]
     }()
 

@@ -49,9 +49,14 @@ public struct ClusterScope {
     func hostMachine(ofHost host: String) -> HostMachine? { find(ObjectName.machine(host, of: name)) }
     func machine(ofHost host: String) -> Machine? { find(ObjectName.machine(host, of: name)) }
 
-    /// Returns the wait for a host that is in maintenance, or `nil` if it is not.
+    /// Returns the wait for a host that is in maintenance or shut down, or `nil` if it is not.
     func maintenance(of host: HostMachine) -> Wait? {
-        guard let since = edgeCluster?.hostsInMaintenance[host.hostName] else { return nil }
+        guard let since = edgeCluster?.hostsInMaintenance[host.hostName] else {
+            guard host.isSwitchedOff else { return nil }
+            return Wait(
+                .hostInMaintenance, "a user has shut \(host.hostName) down", on: host.key,
+                unblockedBy: "\(host.hostName) is switched on")
+        }
         return Wait(
             .hostInMaintenance, "\(host.hostName) is in maintenance", on: host.key,
             since: since, unblockedBy: "spec.maintenance is cleared on the EdgeHost \(host.hostName) at the hub")

@@ -13,7 +13,7 @@ import Disruption
 ///     `failingToJoin`      yield likewise, unless a spare is going to replace it
 ///     in any state         wait, if it has started to join and is not a healthy member
 ///     `desired`            admit it, or first create its Machine
-///     `surplus`            remove it once its successor has joined, and the layers' probes succeed
+///     `surplus`            remove it once its successor has joined, and its disruption is admitted
 ///
 /// Removing a voter needs the verdict of the ``PoolBudget``. Repairs never wait for an update. Joins and the last row
 /// do, unless the update waits for them.
@@ -26,6 +26,7 @@ struct ControlPlanePlan {
         case create(host: String, HostConfig.Mode)
         case admit(HostMachine)
         case replace(HostReplacement)
+        case requestRemoval(Machine)
         case remove(Machine)
         case wait(Wait, requeueAfter: Duration? = nil)
         case none
@@ -165,10 +166,11 @@ struct ControlPlanePlan {
         guard let first = surplus.first else { return nil }
         guard started.count > membership.hosts.count + unclaimed.count else { return .wait(successorWait(of: first)) }
         let follower = surplus.first { $0.hostMachine?.datastoreMember?.isLeader != true }
-        let view = surplus.first(where: \.machine.leavesFirst) ?? follower ?? first
+        let disrupted = surplus.first { $0.hostMachine?.disruptions.contains(where: \.isActive) == true }
+        let view = disrupted ?? surplus.first(where: \.machine.leavesFirst) ?? follower ?? first
         if let wait = wait(before: .remove, of: view) { return wait }
-        let probe = view.hasJoined ? ProbeGate(scope).wait(before: view.host, now: now) : nil
-        return probe.map { .wait($0, requeueAfter: ProbeGate.interval) } ?? .remove(view.machine)
+        guard let gates = view.removalGates(now: now), !gates.request.isActive else { return .remove(view.machine) }
+        return gates.wait.map { .wait($0, requeueAfter: $0.retryInterval) } ?? .requestRemoval(view.machine)
     }
 
     /// The hosts that the spec names and the hub has not claimed yet. They are missing from `membership`, so without

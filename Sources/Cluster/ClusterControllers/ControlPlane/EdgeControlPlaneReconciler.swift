@@ -18,10 +18,11 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         ].map { Watching.cluster(of: $0, wakes: EdgeControlPlane.groupKind) }
         let read = [
             Watching.updatePhase(wakes: EdgeControlPlane.groupKind),
-            Watching.cluster(of: HostMachine.self, wakes: EdgeControlPlane.groupKind) { host in
+            Watching.cluster(of: HostMachine.self, wakes: EdgeControlPlane.groupKind) { host -> [JSONValue?] in
                 // The progress of a task matters only while the host is joining or renewing its certificates.
                 [
                     host.datastore?.json, host.running?.json, host.certificates?.json,
+                    host.disruption(of: host.name)?.json,
                     host.hasJoined && !host.hasCertificateRenewalTask ? nil : host.json,
                 ]
             },
@@ -47,10 +48,9 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         if let pool = scope.controlPlanePool, let revision = scope.revision {
             let creation = MachineCreation(scope: scope, pool: pool, revision: revision)
             let step = ControlPlanePlan(scope, controlPlane, pool, now: now).next
-            if case .remove(let machine) = step {
-                ProbeGate(scope).recordRemoval(of: machine.hostName, now: now, &decision)
-            }
             perform(step, controlPlane, creation, now, &decision)
+            let requested: Machine? = if case .requestRemoval(let machine) = step { machine } else { nil }
+            scope.requestRemoval(of: requested, among: scope.machines.filter(\.isControlPlane), &decision)
             PoolMembership(pool, owner: controlPlane, in: scope)
                 .removeResolvedReplacements(from: controlPlane, &decision)
         }
@@ -86,7 +86,7 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         case .wait(let wait, let delay):
             decision.wait(wait)
             if let delay { decision.requeue(after: delay) }
-        case .none: break
+        case .requestRemoval, .none: break
         }
     }
 

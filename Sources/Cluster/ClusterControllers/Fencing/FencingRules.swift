@@ -20,6 +20,7 @@ struct FencingRules {
     /// Returns why an unreachable host must keep its power, and what ends that; `nil` if it may be switched off.
     func blocker(of view: MachineView) -> (reason: String, remedy: String)? {
         if scope.edgeCluster?.fencing.isEnabled != true { return ("fencing is off", "spec.fencing.enabled is set") }
+        if scope.edgeCluster?.shutdown != nil { return ("the site shuts down or starts", "its start has ended") }
         if view.isInMaintenance { return ("it is in maintenance", "its maintenance ends") }
         if isRebooting(view) {
             return ("its reboot is planned", "it has been away for \(scope.returnTimeout.goNotation)")
@@ -40,7 +41,10 @@ struct FencingRules {
     }
 
     private func isRebooting(_ view: MachineView) -> Bool {
-        guard let host = view.hostMachine, host.isRebooting || !host.canTakeUpdateTask else { return false }
+        guard let host = view.hostMachine,
+            host.isRebooting || !host.canTakeUpdateTask
+                || host.disruptions.contains(where: { $0.endsBoot && $0.phase == .returning })
+        else { return false }
         return view.timeToReturn(within: scope.returnTimeout, now: now) > .zero
     }
 

@@ -23,7 +23,7 @@ struct ClusterHealth {
         let ofHosts = hosts.flatMap { host -> [Finding] in
             let single: [Finding?] = [
                 Self.node(host, scope), Self.system(host, scope), Self.databaseSize(host), Self.stages(host),
-                Self.components(host), Self.hardware(host), host.clockFinding,
+                Self.components(host), Self.hardware(host), host.clockFinding, Self.cordon(host, scope),
             ]
             return (single.compactMap(\.self) + Self.resources(host, policy)).map { $0.about(host: host.hostName) }
         }
@@ -32,7 +32,7 @@ struct ClusterHealth {
             hosts.isEmpty ? [noHosts] : ofHosts, Self.datastore(scope),
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
             Self.cas(hosts, now: now),
-            Self.endpoint(scope), snapshots,
+            Self.endpoint(scope), Self.shutdown(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [],
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
@@ -102,6 +102,25 @@ struct ClusterHealth {
                 level: .yellow, reason: .nodeNotReady, message: "the node \(host.hostName) is not ready: \(why)"
             )
         }
+    }
+
+    /// Returns a finding for a host that takes no pods until somebody acts.
+    private static func cordon(_ host: HostMachine, _ scope: ClusterScope) -> Finding? {
+        if let wait = scope.maintenance(of: host) {
+            return Finding(level: .yellow, reason: .hostInMaintenance, message: wait.message)
+        }
+        guard let node = scope.node(ofHost: host.hostName), node.isUnschedulable,
+            node.annotation(Annotation.cordonedBy) == nil || node.annotation(Annotation.cordonedBefore) != nil
+        else { return nil }
+        return Finding(
+            level: .yellow, reason: .nodeCordoned,
+            message: "somebody has cordoned the node \(node.name), so it gets no new pods")
+    }
+
+    private static func shutdown(_ scope: ClusterScope) -> [Finding] {
+        guard let stage = scope.edgeCluster?.shutdown?.stage else { return [] }
+        let message = stage == .starting ? "the site is starting after a shutdown" : "the site is shutting down"
+        return [Finding(level: .yellow, reason: .siteShutDown, message: message)]
     }
 
     /// Returns a finding if the host's boot loader has fallen back from the committed slot.

@@ -16,7 +16,7 @@ public struct ClusterStatusReconciler: Reconciler {
             fields.certificates.key, fields.controlPlaneMembers.key, fields.datastoreLeader.key, fields.health.key,
             fields.hostCount.key, fields.kubernetesVersion.key, fields.layers.key, fields.members.key,
             fields.membersGeneration.key, fields.readyHosts.key, fields.scaledPools.key, fields.site.key,
-            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key,
+            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key, fields.disruptions.key,
             RecordedWait.statusField.key,
         ])
     }
@@ -147,6 +147,7 @@ public struct ClusterStatusReconciler: Reconciler {
         status.hostCount = hosts.count
         if scope.namespace == ObjectName.reservedNamespace { status.siteNamespace = scope.namespace }
         status.memberDetails = scope.memberDetails
+        status.disruptions = hosts.flatMap { $0.disruptions }.filter { $0.reason != .update && $0.reason != .removal }
         status.datastoreLeader = scope.datastoreLeader
         status.readyHosts = scope.machines.count { $0.isTrue(.ready) }
         status.certificates = hosts.compactMap(ExpiringCertificate.init(of:)).min {

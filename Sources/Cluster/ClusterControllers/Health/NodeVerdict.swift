@@ -4,11 +4,11 @@ import CorbelAPI
 /// Whether a Machine's Node has been unhealthy for longer than its MachineHealthCheck allows.
 ///
 ///     host                                       timeout               counted from
-///     is in maintenance                          none
+///     is in maintenance, or its site shut down   none
 ///     waits for its admission                    none
 ///     is an unresponsive spare, another is free  five minutes          the creation of its Machine
 ///     is joining                                 the startup timeout   when it could start to join
-///     is being updated                           the startup timeout   when its Node became unhealthy
+///     is being updated, or restarts              the startup timeout   when its Node became unhealthy
 ///     has no pod network yet                     the startup timeout   the same
 ///     has no task                                the rule's timeout    the same, or the end of its update
 ///
@@ -24,7 +24,7 @@ struct NodeVerdict {
     init(_ machine: Machine, _ check: MachineHealthCheck, _ scope: ClusterScope, _ now: Timestamp) {
         self.machine = machine
         let view = MachineView(machine, in: scope)
-        guard !view.isInMaintenance else {
+        guard !view.isInMaintenance, scope.edgeCluster?.shutdown == nil else {
             (hasFailed, requeueAfter) = (false, nil)
             return
         }
@@ -44,7 +44,9 @@ struct NodeVerdict {
         // Use the Machine's condition rather than the HostMachine's status, because it records when the update ended.
         let updating = machine.condition(.updating)
         let isUpdating = updating?.status == .isTrue && view.hostMachine?.task?.target != nil
-        let minimumTimeout = isUpdating || !view.hasBootstrapped || node.awaitsNetwork ? startupTimeout : .zero
+        let isRestarting = view.hostMachine?.disruptions.contains { $0.endsBoot && $0.isActive } == true
+        let minimumTimeout =
+            isUpdating || isRestarting || !view.hasBootstrapped || node.awaitsNetwork ? startupTimeout : .zero
         let verdicts = check.unhealthyNodeConditions.compactMap { rule -> (Bool, Duration?)? in
             let type = ConditionType(rule.type)
             guard let condition = node.condition(type), condition.status == rule.status else { return nil }

@@ -38,9 +38,6 @@ public struct RevisionHistoryReconciler: Reconciler {
 
     public var watches: [WatchedKind] {
         let cluster = EdgeCluster.groupKind
-        let cordons = ChangePredicate.matching { change in
-            change.old?.annotation(Annotation.cordonedBy) != change.new?.annotation(Annotation.cordonedBy)
-        }
         return [
             Watching.cluster(of: ClusterRevision.groupKind, Watching.presence, wakes: cluster),
             Watching.cluster(
@@ -51,7 +48,6 @@ public struct RevisionHistoryReconciler: Reconciler {
             Watching.cluster(of: Cluster.groupKind, .spec, wakes: cluster),
             Watching.cluster(of: Machine.groupKind, .spec, wakes: cluster),
             Watching.cluster(of: HostMachine.groupKind, .spec { [HostMachine($0).running?.json] }, wakes: cluster),
-            Watching.everything(of: Node.groupKind, cordons, wakes: cluster),
         ]
     }
 

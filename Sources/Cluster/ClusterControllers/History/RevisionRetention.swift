@@ -39,7 +39,7 @@ struct RevisionRetention {
 
         let observed = updates.filter(\.hasUpdatedHost)
             .sorted { ($0.startedAt?.microseconds ?? 0) < ($1.startedAt?.microseconds ?? 0) }
-        let kept = Set(observed.suffix(Self.limit).map(\.name) + Self.cordoningUpdates(scope))
+        let kept = Set(observed.suffix(Self.limit).map(\.name))
         leftOverUpdates = updates.filter { update in
             update.isFinal && !open.contains(update.name) && !kept.contains(update.name)
                 && (expired.contains(update.toRevision) || !names.contains(update.toRevision))
@@ -58,10 +58,6 @@ struct RevisionRetention {
             .map { $0.clusterRevision }
         return (cluster + hosts + snapshots + scope.machines.map { $0.annotation(Annotation.revision) }).compactMap(
             \.self)
-    }
-
-    private static func cordoningUpdates(_ scope: ClusterScope) -> [String] {
-        scope.snapshot.list(Node.self).compactMap { $0.annotation(Annotation.cordonedBy) }
     }
 }
 

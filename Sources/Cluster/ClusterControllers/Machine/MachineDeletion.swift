@@ -4,7 +4,7 @@ import CorbelAPI
 /// Deletes a machine in Cluster API's order, one step per reconcile.
 ///
 ///     step                              done when                          skipped when
-///     DrainingNode                      no evictable pod is left           the cluster is deleted, host dead, no node
+///     DrainingNode                      its request is granted             the cluster is deleted, host dead, no node
 ///     WaitingForVolumeDetach            no volume is attached              as above
 ///     WaitingForPreTerminateHook        etcd has removed the member        a worker, the control plane is deleted
 ///     WaitingForInfrastructureDeletion  the HostMachine is gone
@@ -93,16 +93,14 @@ struct MachineDeletion {
             if !node.isUnschedulable { cordon(node, author: machine.name, &decision) }
             return nil
         }
-        func step(_ message: String) -> Step { Step(reason: .drainingNode, message: message, limit: .drain) }
-        let drain = NodeDrain(of: node, in: scope.snapshot, author: machine.name, since: start(of: .drain))
-        switch drain.advance(&decision) {
-        case .cordoning: return step("the node \(node.name) is being cordoned")
-        case .drained: return nil
-        case .draining(let waits):
-            decision.wait(waits)
-            decision.requeue(after: .seconds(20))
-            return step(waits.map(\.message).joined(separator: "; "))
-        }
+        guard let host = view.hostMachine else { return nil }
+        let request = DisruptionRequest(removing: machine)
+        let (isGranted, waits) = HostDisruption(request, on: host, in: scope, now: now).preview
+        if isGranted { return nil }
+        decision.wait(waits)
+        decision.requeue(after: .seconds(20))
+        let blockers = waits.isEmpty ? ["the node \(node.name) is being cordoned"] : waits.map(\.message)
+        return Step(reason: .drainingNode, message: blockers.joined(separator: "; "), limit: .drain)
     }
 
     private func start(of limit: TimeLimit) -> Timestamp? { limit.start.value(in: machine.deletion.json) }

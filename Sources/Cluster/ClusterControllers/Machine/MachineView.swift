@@ -42,7 +42,9 @@ struct MachineView {
         return admitted.remaining(of: Self.joinTimeout, now: now) == nil
     }
 
-    var isInMaintenance: Bool { scope.edgeCluster?.hostsInMaintenance[host] != nil }
+    var isInMaintenance: Bool {
+        scope.edgeCluster?.hostsInMaintenance[host] != nil || hostMachine?.isSwitchedOff == true
+    }
 
     /// Whether the host is down and not expected back: its MachineHealthCheck has marked it, or a user has revoked it.
     /// The mark is stale if the pool has turned `replaceFailedHosts` off since.
@@ -65,6 +67,12 @@ struct MachineView {
     var canStartJoining: Bool {
         guard let hostMachine, !machine.isDeleting, !hostMachine.isDeleting, !isInMaintenance else { return false }
         return hostMachine.isProvisioned && !hasStartedJoining
+    }
+
+    /// Returns the gates for the removal of the host; `nil` if it has not joined, and so needs no request.
+    func removalGates(now: Timestamp) -> DisruptionGates? {
+        guard let hostMachine, hasJoined else { return nil }
+        return HostDisruption(DisruptionRequest(removing: machine), on: hostMachine, in: scope, now: now).gates
     }
 
     /// Returns how much longer a host whose node is not ready may take to come back.

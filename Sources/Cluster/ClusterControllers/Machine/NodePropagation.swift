@@ -1,7 +1,8 @@
 import APIMachinery
 import CorbelAPI
 
-/// Propagates a pool's labels and taints to a Node that has joined, without a drain or a reboot.
+/// Propagates a pool's labels and taints to a Node that has joined. A `NoExecute` taint would delete pods regardless
+/// of their budgets, so it waits until a `DisruptionRequest` has evicted them.
 ///
 ///     in the pool     the label                     the taint
 ///     new             is set                        is set
@@ -19,6 +20,7 @@ struct NodePropagation {
     private let pool: HostPool
     /// The settings that the host joined with.
     private let joined: JSONValue
+    private let mayEvict: Bool
 
     /// Returns `nil` for a machine whose pool or bootstrap Secret is missing.
     init?(to machine: Machine, in scope: ClusterScope) {
@@ -28,12 +30,14 @@ struct NodePropagation {
         }
         self.pool = pool
         self.joined = joined
+        let request = scope.hostMachine(of: machine)?.disruptions.first { $0.reason == .taint }
+        mayEvict = request?.phase == .granted
     }
 
     func applied(to node: Node) -> Node {
         var node = node
         setLabels(of: &node)
-        setTaints(of: &node)
+        setTaints(of: &node, withholding: mayEvict ? [] : evictingTaints(for: node))
         setLoadBalancerExclusion(of: &node)
         return node
     }
@@ -61,7 +65,15 @@ struct NodePropagation {
         Self.record(Set(wanted.keys), over: former, in: Annotation.labelsFromMachine, of: &node)
     }
 
-    private func setTaints(of node: inout Node) {
+    /// Returns the `NoExecute` taints that the node has yet to get, or whose values change.
+    func evictingTaints(for node: Node) -> [Taint] {
+        var tainted = node
+        setTaints(of: &tainted, withholding: [])
+        return tainted.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
+    }
+
+    private func setTaints(of node: inout Node, withholding withheld: [Taint]) {
+        let skipped = Set(withheld.map(Self.identity))
         let defaults: Set<String> = pool.role == .controlPlane ? [Self.controlPlaneTaint] : []
         let joinedWith = joined["taints"]?.arrayValue?.compactMap(Taint.init(json:))
         let first = joinedWith.map { Set($0.map(Self.identity)) } ?? defaults
@@ -71,7 +83,7 @@ struct NodePropagation {
         let current = wanted.map { Set($0.map(Self.identity)) } ?? former.intersection(defaults)
         let present = node.taints
         var taints = present.filter { !former.subtracting(current).contains(Self.identity(of: $0)) }
-        for taint in wanted ?? [] {
+        for taint in wanted ?? [] where !skipped.contains(Self.identity(of: taint)) {
             let identity = Self.identity(of: taint)
             if let index = taints.firstIndex(where: { Self.identity(of: $0) == identity }) {
                 taints[index].value = taint.value
@@ -80,7 +92,8 @@ struct NodePropagation {
             }
         }
         if taints != present { node.taints = taints }
-        Self.record(current, over: former, in: Annotation.taintsFromMachine, of: &node)
+        let recorded = current.subtracting(skipped.subtracting(former))
+        Self.record(recorded, over: former, in: Annotation.taintsFromMachine, of: &node)
     }
 
     /// Returns what identifies a taint on a node: its key and its effect.
@@ -94,5 +107,15 @@ struct NodePropagation {
         _ current: Set<String>, over former: Set<String>, in annotation: String, of node: inout Node
     ) {
         if current != former { node.annotations[annotation] = current.sorted().joined(separator: ",") }
+    }
+}
+
+extension ClusterScope {
+    /// Returns the taints of a host's pool that its node gets only after a drain.
+    func withheldTaints(of host: HostMachine) -> [Taint] {
+        guard acceptedPools.contains(where: { !$0.evictingTaints.isEmpty }), let machine: Machine = find(host.name),
+            let node = node(ofHost: host.hostName)
+        else { return [] }
+        return NodePropagation(to: machine, in: self)?.evictingTaints(for: node) ?? []
     }
 }

@@ -19,7 +19,7 @@ public struct MachineSetReconciler: Reconciler {
             Watching.cluster(of: MachineDeployment.groupKind, .spec, wakes: MachineSet.groupKind),
             Watching.updatePhase(wakes: MachineSet.groupKind),
             Watching.cluster(of: HostMachine.self, wakes: MachineSet.groupKind) {
-                [$0.hasJoined, $0.canTakeUpdateTask]
+                [$0.hasJoined, $0.canTakeUpdateTask] + $0.disruptions.map(\.isActive)
             },
             Watching.everything(of: Node.groupKind, Watching.nodeReadiness, wakes: MachineSet.groupKind),
         ]
@@ -71,6 +71,7 @@ public struct MachineSetReconciler: Reconciler {
     ) {
         let plan = WorkerPoolPlan(
             pool: set.label(WellKnown.poolName) ?? "", membership: membership, in: scope, now: now)
+        var requested: Machine?
         for step in plan.steps {
             switch step {
             case .create(let host):
@@ -78,13 +79,13 @@ public struct MachineSetReconciler: Reconciler {
                 let creation = MachineCreation(scope: scope, pool: pool, revision: revision)
                 decision.create(creation.machine(for: host, mode: .join, owner: set))
             case .replace(let replacement): replacement.decide(for: set, &decision)
-            case .remove(let machine):
-                ProbeGate(scope).recordRemoval(of: machine.hostName, now: now, &decision)
-                decision.delete(machine)
+            case .requestRemoval(let machine): requested = machine
+            case .remove(let machine): decision.delete(machine)
             case .wait(let wait, let delay):
                 decision.wait(wait)
                 if let delay { decision.requeue(after: delay) }
             }
         }
+        scope.requestRemoval(of: requested, among: scope.workers(ofPool: set.label(WellKnown.poolName)), &decision)
     }
 }

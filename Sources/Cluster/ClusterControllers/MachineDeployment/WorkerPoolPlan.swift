@@ -11,7 +11,7 @@ import Disruption
 ///     surplus, `frozen`                                     none
 ///     surplus, `unready`                                    wait until it is `available` or `lost`
 ///     surplus, `lost`                                       remove it: the pool has nothing left to lose
-///     surplus, `available`                                  remove it if the budget and the layers' probes allow
+///     surplus, `available`                                  remove it once its request is admitted
 ///
 /// The pool is frozen before the pivot, and while an update changes hosts. The freeze never applies to a change that
 /// the update may be waiting for: the removal of a host that is unavailable, in maintenance or needed by the control
@@ -20,6 +20,7 @@ struct WorkerPoolPlan {
     enum Step {
         case create(host: String)
         case replace(HostReplacement)
+        case requestRemoval(Machine)
         case remove(Machine)
         case wait(Wait, requeueAfter: Duration? = nil)
     }
@@ -81,10 +82,7 @@ struct WorkerPoolPlan {
 
     /// Machines with Cluster API's `delete-machine` annotation go first.
     private func scaleIn(_ surplus: [MachineView]) -> [Step] {
-        var budget = scope.workerBudget(ofPool: name, now: now)
-        var budgetWait: Wait?
-        let probes = ProbeGate(scope)
-        var isProbed = false
+        var available: [MachineView] = []
         var steps: [Step] = []
         let covered = freeze == nil ? coveredHosts : [:]
         for view in surplus.filter(\.machine.leavesFirst) + surplus.filter({ !$0.machine.leavesFirst }) {
@@ -94,20 +92,16 @@ struct WorkerPoolPlan {
             case .unready(let remaining, let limit):
                 steps.append(.wait(wait(for: view, limit), requeueAfter: remaining))
             case .lost: steps.append(.remove(view.machine))
-            case .available:
-                budgetWait = budgetWait ?? budget.verdict(on: .remove, of: view.host).wait
-                // The probes see a removal only in the next snapshot, so they pass one host at a time.
-                guard budgetWait == nil, !isProbed else { break }
-                isProbed = !probes.isEmpty
-                if let wait = probes.wait(before: view.host, now: now) {
-                    steps.append(.wait(wait, requeueAfter: ProbeGate.interval))
-                    break
-                }
-                budget.recordRemoval(of: view.host)
-                steps.append(.remove(view.machine))
+            case .available: available.append(view)
             }
         }
-        return steps + (budgetWait.map { [.wait($0)] } ?? [])
+        // One at a time, because the gates see a removal only in the next snapshot. A host that counts against the
+        // budget already goes first, since the others may be waiting for it.
+        let next =
+            available.first { $0.hostMachine?.disruptions.contains(where: \.isActive) == true } ?? available.first
+        guard let next, let gates = next.removalGates(now: now) else { return steps }
+        if gates.request.isActive { return steps + [.remove(next.machine)] }
+        return steps + [gates.wait.map { .wait($0, requeueAfter: $0.retryInterval) } ?? .requestRemoval(next.machine)]
     }
 
     private func state(of view: MachineView) -> Surplus {

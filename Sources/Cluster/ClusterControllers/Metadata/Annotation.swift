@@ -8,7 +8,7 @@ public enum Annotation {
     public static let awaitsRestore = "corbel.dev/awaits-restore"
     /// On an object whose change or deletion destroys a last copy: the name with which a user confirms that.
     public static let confirmDataLoss = "corbel.dev/confirm-data-loss"
-    /// On a Cluster whose layers have probes: the host whose removal has last started or ended, a space, and the time.
+    /// On a Cluster whose layers have probes: the host whose removal has last ended, a space, and the time.
     public static let lastRemoval = "corbel.dev/last-removal"
     /// On a Machine: the name of its EdgeHost.
     public static let host = "corbel.dev/host"
@@ -41,7 +41,7 @@ public enum Annotation {
     public static let certificateRenewal = "corbel.dev/certificate-renewal"
     /// On a Machine: a MachineHealthCheck has marked it for replacement (Cluster API).
     public static let remediate = "cluster.x-k8s.io/remediate-machine"
-    /// On a Node: the ClusterUpdate or the deleted Machine that cordoned it. Only that object uncordons it.
+    /// On a Node: the requester of the `DisruptionRequest` for which it is cordoned.
     public static let cordonedBy = "corbel.dev/cordoned-by"
     /// On a Node: a user had cordoned it before, and it stays cordoned.
     public static let cordonedBefore = "corbel.dev/cordoned-before"

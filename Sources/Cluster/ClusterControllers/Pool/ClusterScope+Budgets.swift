@@ -42,18 +42,18 @@ extension ClusterScope {
         host.datastoreMember?.isHealthy == true && !isUnreachable(host.hostName)
     }
 
-    func controlPlaneBudget(now: Timestamp) -> PoolBudget {
+    func controlPlaneBudget(now: Timestamp, countsQueuedMaintenance: Bool = true) -> PoolBudget {
         let pool = controlPlanePool
         return PoolBudget(
             pool: pool?.name ?? "", role: .controlPlane(quorum, desiredSize: pool?.activeHosts.count ?? 0),
-            hosts: machines.filter(\.isControlPlane).map { poolHost($0, now: now) })
+            hosts: machines.filter(\.isControlPlane).map { poolHost($0, countsQueuedMaintenance, now: now) })
     }
 
     /// Returns the budget of a worker pool, which has the default `maxUnavailable` once it is removed from the spec.
-    func workerBudget(ofPool name: String, now: Timestamp) -> PoolBudget {
+    func workerBudget(ofPool name: String, now: Timestamp, countsQueuedMaintenance: Bool = true) -> PoolBudget {
         PoolBudget(
             pool: name, role: .workers(maxUnavailable: (workerPool(named: name) ?? HostPool()).maxUnavailable),
-            hosts: workers(ofPool: name).map { poolHost($0, now: now) })
+            hosts: workers(ofPool: name).map { poolHost($0, countsQueuedMaintenance, now: now) })
     }
 
     /// Whether updates wait for hosts to join or leave the control plane.
@@ -62,11 +62,13 @@ extension ClusterScope {
         return Redundancy.requiresResize(from: size, to: controlPlanePool?.activeHosts.count ?? 0)
     }
 
-    private func poolHost(_ machine: Machine, now: Timestamp) -> PoolHost {
+    private func poolHost(_ machine: Machine, _ countsQueuedMaintenance: Bool, now: Timestamp) -> PoolHost {
         let view = MachineView(machine, in: self)
         let isMember = machine.isControlPlane && (view.hasStartedJoining || machine.isDeleting)
+        let state = availability(of: view, now: now)
         return PoolHost(
-            view.host, key: view.hostMachine?.key ?? machine.key, availability: availability(of: view, now: now),
+            view.host, key: view.hostMachine?.key ?? machine.key,
+            availability: state == .maintenance && !countsQueuedMaintenance ? .available : state,
             maintenance: view.hostMachine.flatMap(maintenance), problem: isMember ? view.blocker : nil)
     }
 
@@ -84,10 +86,16 @@ extension ClusterScope {
             let isOverdue = host.currentTaskStatus?.since.map { now - $0 >= validateLimit } ?? false
             return isOverdue ? .stalled : .disrupted
         }
-        let cordonedBy: ClusterUpdate? = view.node?.annotation(Annotation.cordonedBy).flatMap { find($0) }
-        let isFallback = view.node?.annotation(Annotation.cordonedBy) == ImageFallbackReconciler.author
-        if cordonedBy?.isFinal == false || isFallback { return .cordoned }
+        let requests = host.disruptions.filter(\.isActive)
+        if host.isSwitchedOff || requests.contains(where: { $0.reason == .maintenance && $0.phase != .returning }) {
+            return .outOfService
+        }
+        if let restart = requests.first(where: { $0.reason == .restart && $0.phase == .granted }) {
+            return restart.since.map { now - $0 >= validateLimit } == true ? .stalled : .disrupted
+        }
+        if requests.contains(where: { $0.reason == .update || $0.phase != .returning }) { return .cordoned }
         guard view.node?.isReady == true else { return .unready }
+        if !requests.isEmpty || view.node?.annotation(Annotation.cordonedBy) != nil { return .cordoned }
         return view.isInMaintenance ? .maintenance : .available
     }
 }

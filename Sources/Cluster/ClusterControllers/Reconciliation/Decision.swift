@@ -71,6 +71,16 @@ public struct Decision {
     public mutating func wait(_ wait: Wait) { waits.append(wait) }
     public mutating func wait(_ more: [Wait]) { waits += more }
 
+    /// Appends the writes of another decision, with its requeue and its relists.
+    mutating func add(_ other: Decision, withWaits: Bool = true) {
+        for mutation in other.mutations {
+            if let key = mutation.target { add(mutation, to: key) } else { mutations.append(mutation) }
+        }
+        if withWaits { waits += other.waits }
+        if let delay = other.requeueAfter { requeue(after: delay) }
+        relists.formUnion(other.relists)
+    }
+
     /// Moves the writes of an object before all other writes.
     public mutating func bringForward(_ object: some Resource) {
         let key = object.key

@@ -13,7 +13,7 @@ public enum Watching {
             EdgeCluster.groupKind: [
                 edge.certificates.key, FieldSchema.conditions.key, edge.datastoreLeader.key, edge.health.key,
                 edge.healthChecks.key, edge.hostCount.key, edge.layers.key, edge.memberDetails.key, edge.phase.key,
-                edge.readyHosts.key, edge.volumeSnapshots.key,
+                edge.readyHosts.key, edge.disruptions.key, edge.volumeSnapshots.key,
             ],
             Cluster.groupKind: [Cluster.fields.controlPlaneCounts.key, Cluster.fields.workerCounts.key],
             EdgeControlPlane.groupKind: [EdgeControlPlane.fields.datastore.key, ReplicaStatus.fields.versions.key],

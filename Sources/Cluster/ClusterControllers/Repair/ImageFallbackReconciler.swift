@@ -1,6 +1,5 @@
 public import ControlLoop
 public import CorbelAPI
-import Disruption
 
 /// Gets a site back to its hub if the OS image that it was updated to, while its link was down, cannot reach the hub.
 ///
@@ -9,16 +8,13 @@ import Disruption
 ///     a host has reached the hub with the image that it runs  withdraw
 ///     the image has been tried, or `fallbackAfter` is 0       nothing
 ///     `fallbackAfter` has not passed                          record since when, and requeue
-///     no window is open, or the budget has no room            wait
-///     otherwise                                               drain one host, and let it boot its other slot
+///     the `DisruptionGates` are closed                        wait
+///     otherwise                                               have one host drained, and let it boot its other slot
 ///
 /// The host keeps its previous image only if that reaches the hub. It is a control-plane host, because those relay for
 /// their neighbours, so that the hub can then update all hosts to a corrected image.
 public struct ImageFallbackReconciler: Reconciler {
-    /// The author of its cordon.
-    static let author = "image-fallback"
-
-    public let name = Self.author
+    public let name = "image-fallback"
     public var primary: GroupKind { Cluster.groupKind }
     public var predicate: ChangePredicate { .spec }
 
@@ -45,47 +41,45 @@ public struct ImageFallbackReconciler: Reconciler {
         guard let host = marked ?? (isCutOff ? hosts.first { $0.previousSystem != nil } : nil) else { return .done }
         var decision = Decision()
         // The other inputs change too often to watch them for something so rare.
-        decision.requeue(after: .seconds(host.hasFallbackTask ? 5 : 60))
+        let request = host.disruption(of: name)
+        decision.requeue(after: .seconds(host.hasFallbackTask || request != nil ? 5 : 60))
         let isWanted = isCutOff && scope.updatePolicy.fallbackAfter > .zero
-        if host.hasFallbackTask, !host.canTakeUpdateTask { return decision.outcome }
+        if host.hasFallbackTask || request != nil, !host.canTakeUpdateTask { return decision.outcome }
         var state = ImageFallback(of: host, now: now)
+        // The next attempt comes after another `fallbackAfter`.
+        if request?.phase == .failed { state.since = now }
+        var wanted = DisruptionRequest(.fallback, by: name, impact: .repave)
+        wanted.taskID = state.taskID
+        wanted.waivers = scope.updatePolicy.allowsFallbackDowntime ? [.downtime] : []
+        let disruption = HostDisruption(wanted, on: host, in: scope, now: now)
         var changed = host
         if isWanted, !state.isTried, !scope.isPaused(cluster), let target = host.previousSystem,
-            now >= state.since + scope.updatePolicy.fallbackAfter, isAllowed(on: host, in: scope, now: now, &decision)
+            now >= state.since + scope.updatePolicy.fallbackAfter, isAllowed(disruption.gates, &decision)
         {
-            advance(&changed, to: target, &state, in: scope, now: now, &decision)
+            advance(&changed, to: target, &state, disruption)
         } else {
             if host.hasFallbackTask { changed.task = nil }
-            state.drainStart = nil
-            if let node = scope.node(ofHost: host.hostName) { uncordon(node, author: name, &decision) }
+            changed.endDisruption(of: name, now: now)
         }
-        // The mark goes last, since it is what brings this reconciler back to the cordon.
-        let keepsMark = isWanted || !decision.isEmpty
-        changed.annotations[Annotation.imageFallback] = keepsMark ? state.json.encodedText : nil
+        changed.annotations[Annotation.imageFallback] = isWanted ? state.json.encodedText : nil
         decision.update(changed, from: host)
         return decision.outcome
     }
 
-    private func isAllowed(
-        on host: HostMachine, in scope: ClusterScope, now: Timestamp, _ decision: inout Decision
-    ) -> Bool {
-        let opening = scope.edgeCluster?.maintenanceWindows?.opening(at: now, lasting: scope.validateLimit) ?? now
-        // The plan of the update has announced this restart together with its own.
-        let restart = PoolBudget.Operation.restart(update: host.key, allowsDowntime: true)
-        guard host.canTakeUpdateTask, scope.activeUpdate == nil, scope.maintenance(of: host) == nil, opening == now,
-            scope.controlPlaneBudget(now: now).verdict(on: restart, of: host.hostName).wait == nil
+    private func isAllowed(_ gates: DisruptionGates, _ decision: inout Decision) -> Bool {
+        guard gates.host.canTakeUpdateTask, gates.scope.activeUpdate == nil,
+            gates.scope.maintenance(of: gates.host) == nil
         else { return false }
-        // The drain itself may make a probe fail. The site polls probes only while something waits for one.
-        let isCordoned = scope.node(ofHost: host.hostName)?.annotation(Annotation.cordonedBy) == name
-        guard !isCordoned, let wait = ProbeGate(scope).wait(before: host.hostName, now: now) else { return true }
+        guard gates.host.disruption(of: name) == nil, let wait = gates.wait else { return true }
         decision.wait(wait)
         return false
     }
 
     private func advance(
-        _ host: inout HostMachine, to target: HostState, _ state: inout ImageFallback, in scope: ClusterScope,
-        now: Timestamp, _ decision: inout Decision
+        _ host: inout HostMachine, to target: HostState, _ state: inout ImageFallback, _ disruption: HostDisruption
     ) {
+        let scope = disruption.gates.scope
+        host.request(disruption.request)
         guard host.hasFallbackTask else {
             if host.task?.parameters.isFallback == true, host.task?.id == state.taskID {
                 state.isTried = true
@@ -97,19 +91,7 @@ public struct ImageFallbackReconciler: Reconciler {
                 validateLimit: scope.validateLimit, parameters: TaskParameters { $0.isFallback = true })
             return
         }
-        guard host.currentTaskStatus?.phase == .prepared else { return }
-        // The pods of the only node have nowhere to go.
-        if let node = scope.node(ofHost: host.hostName), scope.hostMachines.count > 1 {
-            let start = state.drainStart ?? now
-            state.drainStart = start
-            guard case .drained = NodeDrain(of: node, in: scope.snapshot, author: name, since: start).advance(&decision)
-            else {
-                let timeout = scope.updatePolicy.drainTimeout
-                // The next attempt comes after another `fallbackAfter`.
-                if timeout > .zero, now - start >= timeout { state.since = now }
-                return
-            }
-        }
+        guard disruption.preview.isGranted else { return }
         host.task?.gate = .proceed
         host.task?.leaseTransitions = term.transitions
         state.isTried = true
@@ -121,7 +103,6 @@ private struct ImageFallback {
     let image: String
     /// When the site has noticed that no host reaches the hub with the image.
     var since: Timestamp
-    var drainStart: Timestamp?
     var isTried: Bool
 
     init(of host: HostMachine, now: Timestamp) {
@@ -129,16 +110,13 @@ private struct ImageFallback {
         image = host.running?.osDigest ?? ""
         let own = stored?["image"]?.stringValue == image ? stored : nil
         since = Timestamp(rfc3339: own?["since"]?.stringValue ?? "") ?? now
-        drainStart = Timestamp(rfc3339: own?["drainStart"]?.stringValue ?? "")
         isTried = own?["tried"] == true
     }
 
     var taskID: String { "fallback-\(since.microseconds / 1_000_000)" }
 
     var json: JSONValue {
-        var json: JSONValue = ["image": .string(image), "since": .string(since.rfc3339), "tried": .bool(isTried)]
-        json["drainStart"] = drainStart.map { .string($0.rfc3339) }
-        return json
+        ["image": .string(image), "since": .string(since.rfc3339), "tried": .bool(isTried)]
     }
 }
 

@@ -135,7 +135,7 @@ public struct ClusterUpdateReconciler: Reconciler {
         }
         rollout.prepare(&decision)
         // The storage may not work until the control plane is repaired.
-        let isRepairing = rollout.hosts.contains { $0.needsRepair(by: update) }
+        let isRepairing = rollout.hosts.contains(where: context.needsRepair)
         guard isRepairing || UpdateVolumeSnapshots(before: update, in: context.scope).ensure(&status, &decision) else {
             if context.scope.awaitsHosts { status.pause(now: context.now) }
             return

@@ -49,6 +49,8 @@ struct HostRollout {
     /// This update's task, in its current attempt.
     let task: HostTask?
     let taskStatus: HostTaskStatus?
+    /// This update's stored request.
+    let request: DisruptionRequest?
     /// Whether this update has cordoned the Node. A user may have uncordoned it since.
     let isCordoned: Bool
     private(set) var stage = Stage.pending
@@ -61,6 +63,7 @@ struct HostRollout {
         node = rollout.scope.node(ofHost: host)
         task = machine.task.flatMap { $0.id == rollout.taskID ? $0 : nil }
         taskStatus = task.flatMap(machine.status(of:))
+        request = machine.disruption(of: rollout.update.name)
         isCordoned = node?.annotation(Annotation.cordonedBy) == rollout.update.name
         stage = task.map { stage(of: $0, rollout) } ?? stageWithoutTask(rollout)
         presence = presence(in: rollout.scope, now: rollout.now)
@@ -88,7 +91,8 @@ struct HostRollout {
             return task.gate == .proceed && machine.awaitsQuorum ? .awaitingQuorum : .applying
         case .prepared:
             guard isCordoned, let node else { return .prepared }
-            let drain = NodeDrain(of: node, in: rollout.scope.snapshot, author: rollout.update.name)
+            let drain = NodeDrain(
+                of: node, in: rollout.scope.snapshot, author: rollout.update.name, since: request?.drainStart)
             return drain.remainingPods.isEmpty ? .drained : .draining
         default: return .preparing
         }
@@ -110,13 +114,6 @@ struct HostRollout {
             since: node.condition(.ready)?.lastTransitionTime, unblockedBy: returnOrRemoval)
         let limit = machine.canTakeUpdateTask ? HealthThresholds.unreachableAfter : scope.returnTimeout
         return .unreachable(wait, gracePeriod: MachineView(owner, in: scope).timeToReturn(within: limit, now: now))
-    }
-
-    /// Whether the host goes down without a drain and whatever the state of its pool. A kubelet depends on its own
-    /// host's API server, so after an outage the remaining hosts are all unavailable, and would wait for each other.
-    /// The agent still checks the quorum.
-    func needsRepair(by update: ClusterUpdate) -> Bool {
-        update.approval.isRepair && machine.role == .controlPlane && node?.isReady != true
     }
 
     /// The wait for a host that is not `present`.

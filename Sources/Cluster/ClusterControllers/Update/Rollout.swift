@@ -10,15 +10,14 @@ import Revisions
 ///     stage               condition                       step                              next stage
 ///     pending             the host can take a task        assign the task, gate Prepare     preparing
 ///     preparing           the agent reports Prepared                                        prepared
-///     prepared            no gate has a wait              cordon, or else open the gate     draining, applying
-///     draining                                            evict pods                        drained
-///     drained             no gate or volume waits         open the gate                     applying
-///     draining, drained   the host is absent or blocked   uncordon                          prepared
+///     prepared            no gate has a wait              request the disruption            draining
+///     prepared, drained   the request is granted          open the gate                     applying
+///     draining, drained   the host is absent or blocked   withdraw the request              prepared
 ///     awaitingQuorum      the host is blocked             close the gate                    drained, prepared
-///     applying            the agent reports Done                                            settling
-///     settling            Node and system pods are ready  uncordon                          done
+///     applying            the agent reports Done          end the request                   settling
+///     settling            the Node is ready, uncordoned                                     done
 ///
-/// A host keeps its cordon and its open gate only while it waits for something that ends by itself. See `Verdict`.
+/// ``DisruptionReconciler`` cordons, drains and uncordons.
 struct Rollout {
     private let context: RolloutContext
     let hosts: [HostRollout]
@@ -29,15 +28,6 @@ struct Rollout {
     }
 
     private var scope: ClusterScope { context.scope }
-    /// Whether no other Node could run this host's pods, so that a drain would be pointless. Checks Nodes too, because
-    /// a host that has just joined is not in `hosts` until its agent has reported.
-    private var isSingleHost: Bool {
-        hosts.count == 1
-            && !scope.snapshot.list(Node.self).contains {
-                $0.name != hosts.first?.host && $0.isReady && !$0.isUnschedulable
-            }
-    }
-
     var failures: [HostRollout] { hosts.filter { $0.stage == .failed } }
     var isComplete: Bool { hosts.allSatisfy { $0.stage == .done } }
 
@@ -64,12 +54,7 @@ struct Rollout {
         let remaining = hosts.filter { $0.stage.isBeforeGate || $0.stage == .awaitingQuorum }
         let isHeldBack = remaining.contains { changesSettings || $0.impact.interruptsHosts }
         guard !context.update.approval.isRepair, isHeldBack || changesOnlyClusterSettings else { return [] }
-        return scope.hostMachines.compactMap { machine -> Wait? in
-            guard let hold = machine.updateHold, hold.isActive(at: context.now) else { return nil }
-            return Wait(
-                .heldAtSite, hold.text(on: machine.hostName), on: machine.key, since: hold.since,
-                unblockedBy: "the hold expires, or is lifted in the local UI of \(machine.hostName)")
-        }
+        return scope.holds(now: context.now)
     }
 
     /// Why a host cannot move to the target's Kubernetes version; `nil` if all can. An earlier update may have taken
@@ -99,32 +84,22 @@ struct Rollout {
             + "no host can return to an earlier minor version"
     }
 
-    /// Uncordons the hosts that have finished or failed, and the Nodes that an ended update left cordoned, unless that
-    /// update's task is still running there.
-    ///
-    /// A failed host is uncordoned before its Node is ready, because nothing would do it once the update has ended.
-    /// Until then, the `not-ready` taint keeps pods away.
+    /// Ends the requests of the hosts that have finished or failed. A failed host is uncordoned before its Node is
+    /// ready. Until then, the `not-ready` taint keeps pods away.
     func finish(_ decision: inout Decision) {
-        for host in hosts {
-            guard let node = host.node else { continue }
-            // If a user has uncordoned the Node, remove the annotation, or the user's next cordon would be taken for
-            // the update's. During the drain, `NodeDrain` cordons the Node again.
-            let isLifted = host.isCordoned && !node.isUnschedulable && host.stage != .draining && host.stage != .drained
-            if host.stage == .failed || host.stage == .settling && isReadyForPods(host) || isLifted {
-                uncordon(node, author: context.update.name, &decision)
-            } else if host.stage != .finishing, let former = node.annotation(Annotation.cordonedBy),
-                context.isOver(update: former)
-            {
-                uncordon(node, author: former, &decision)
+        let name = context.update.name
+        for host in hosts where [.settling, .done, .failed].contains(host.stage) {
+            var updated = host.machine
+            if host.stage == .settling, updated.disruption(of: name)?.drainStart != nil {
+                // A user may waive the system pods while the host is returning.
+                updated.request(context.disruption(of: host).request)
+                updated.endDisruption(of: name, now: context.now)
+            } else {
+                updated.withdrawDisruption(of: name)
             }
+            if host.stage == .failed { restoreDesired(of: &updated) }
+            decision.update(updated, from: host.machine)
         }
-        for host in hosts where host.stage == .failed { restoreDesired(host, &decision) }
-    }
-
-    /// Whether the Node and its DaemonSets' system pods are ready since the reboot. Other system pods cannot be
-    /// scheduled there until it is uncordoned.
-    private func isReadyForPods(_ host: HostRollout) -> Bool {
-        isReadyInThisBoot(host) && unreadyDaemon(on: host) == nil
     }
 
     private func isReadyInThisBoot(_ host: HostRollout) -> Bool {
@@ -137,13 +112,9 @@ struct Rollout {
     }
 
     /// Sets `spec.desired` of a failed host to the state that it has rolled back to.
-    private func restoreDesired(_ host: HostRollout, _ decision: inout Decision) {
-        guard let running = host.machine.running, host.machine.desired != running,
-            host.machine.task?.target?.variants.contains(running) != true
-        else { return }
-        var changed = host.machine
-        changed.desired = running
-        decision.update(changed, from: host.machine)
+    private func restoreDesired(of host: inout HostMachine) {
+        guard let running = host.running, host.task?.target?.variants.contains(running) != true else { return }
+        host.desired = running
     }
 
     /// Assigns the update's task with a closed gate, which disrupts nothing. Skips hosts in maintenance, and hosts
@@ -190,7 +161,7 @@ struct Rollout {
 
     private enum Step {
         case wait(Wait)
-        /// Gives up the host's cordon or its open gate, and waits.
+        /// Gives up the host's request or its open gate, and waits.
         case yield(Wait)
         case takeDown
     }
@@ -202,7 +173,7 @@ struct Rollout {
         switch host.stage {
         case .done, .failed: return nil
         case .joining, .finishing, .pending, .preparing, .applying, .settling: return .wait(wait(for: host))
-        case .prepared: return gates.wait(before: host).map(Step.wait) ?? .takeDown
+        case .prepared: return gates.wait(before: host).map(Step.yield) ?? .takeDown
         case .draining, .drained, .awaitingQuorum:
             if case .blocked(let wait) = gates.verdict(on: host) { return .yield(wait) }
             return host.stage == .awaitingQuorum ? .wait(wait(for: host)) : .takeDown
@@ -212,23 +183,26 @@ struct Rollout {
     /// Continues with hosts in flight, and starts the next one if the gates allow it.
     func proceed(_ decision: inout Decision) -> Progress {
         let gates = RolloutGates(context: context, hosts: hosts)
-        var hasStarted = false
-        // Start at most one host per pass, because the gates see its cordon only in the next snapshot.
-        for host in hosts where host.stage != .prepared || host.absence != nil || !hasStarted {
+        // One request at a time is pending, so that hosts are admitted in the order of the plan.
+        var next = hosts.first { $0.stage == .prepared && $0.request?.phase == .pending }?.host
+        for host in hosts {
+            let isQueued = host.stage == .prepared && host.absence == nil && host.request == nil
+            if isQueued, next != nil { continue }
             switch step(for: host, gates) {
             case nil: break
             case .yield(let wait):
                 yield(host, &decision)
+                if [.probeFailed, .systemPodStarting].contains(wait.reason) {
+                    decision.requeue(after: wait.retryInterval)
+                }
                 decision.wait(wait)
             case .wait(let wait):
                 if host.stage.isApplying, context.update.approval.ignoresSystemPods {
                     waiveSystemPods(on: host, &decision)
                 }
-                if wait.reason == .probeFailed { decision.requeue(after: ProbeGate.interval) }
-                if wait.reason == .systemPodStarting { decision.requeue(after: .seconds(2)) }
                 decision.wait(wait)
             case .takeDown:
-                hasStarted = true
+                next = host.host
                 let progress = takeDown(host, gates, &decision)
                 if case .halted = progress { return progress }
             }
@@ -236,13 +210,15 @@ struct Rollout {
         return .continuing
     }
 
-    /// Uncordons a host that is still up, or closes the gate of one that waits for quorum. The agent ignores that if it
-    /// has passed the gate meanwhile.
+    /// Withdraws the request of a host that is still up, or closes the gate of one that waits for quorum. The agent
+    /// ignores that if it has passed the gate meanwhile.
     private func yield(_ host: HostRollout, _ decision: inout Decision) {
         if host.stage == .awaitingQuorum {
             setGate(.prepare, of: host, desired: host.machine.running, &decision)
-        } else if host.stage.isWithdrawable, let node = host.node {
-            uncordon(node, author: context.update.name, &decision)
+        } else if host.stage.isWithdrawable {
+            var updated = host.machine
+            updated.withdrawDisruption(of: context.update.name)
+            decision.update(updated, from: host.machine)
         }
     }
 
@@ -253,62 +229,39 @@ struct Rollout {
         decision.update(updated, from: host.machine)
     }
 
-    /// Takes the next step towards the host's downtime.
+    /// Requests the host's disruption, and opens the gate once that is granted.
     private func takeDown(_ host: HostRollout, _ gates: RolloutGates, _ decision: inout Decision) -> Progress {
-        if let leadership = moveLeadership(from: host, &decision) {
-            decision.wait(leadership)
+        let disruption = context.disruption(of: host)
+        guard host.request == disruption.request else {
+            var updated = host.machine
+            updated.request(disruption.request)
+            decision.update(updated, from: host.machine)
             return .continuing
         }
-        if host.impact >= .rollingUpgrade, !isSingleHost, !host.needsRepair(by: context.update), let node = host.node {
-            let since = entry(of: host)?.drainStart
-            // A dead kubelet never confirms a pod's termination, and the update may be the only way to repair it. So
-            // after the drain timeout, terminating pods on an unready Node no longer block.
-            let awaitsTermination = node.isReady || !isOverdue(host)
-            let drain = NodeDrain(
-                of: node, in: scope.snapshot, author: context.update.name, since: since,
-                awaitsTermination: awaitsTermination)
-            switch drain.advance(&decision) {
-            case .cordoning: return .continuing
-            case .drained: break
-            case .draining(let waits): return continueDrain(of: host, waits, &decision)
-            }
-            if let wait = waitForVolumes(of: host, after: drain) {
-                decision.requeue(after: .seconds(5))
-                decision.wait(wait)
-                return .continuing
-            }
-            // Check all gates again: the drain may have taken minutes.
-            if let wait = gates.wait(before: host) {
-                // No event marks the moment from which another host's task counts as stalled.
-                decision.requeue(after: .seconds(60))
-                decision.wait(wait)
-                return .continuing
-            }
+        let (isGranted, waits) = disruption.preview
+        guard isGranted else { return awaitGrant(for: host, waits, &decision) }
+        // Check all gates again: the drain may have taken minutes.
+        if let wait = gates.wait(before: host) {
+            // No event marks the moment from which another host's task counts as stalled.
+            decision.requeue(after: .seconds(60))
+            decision.wait(wait)
+        } else {
+            openGate(host, &decision)
         }
-        openGate(host, &decision)
         return .continuing
     }
 
-    private func continueDrain(of host: HostRollout, _ waits: [Wait], _ decision: inout Decision) -> Progress {
+    private func awaitGrant(for host: HostRollout, _ waits: [Wait], _ decision: inout Decision) -> Progress {
         decision.wait(waits)
         decision.requeue(after: .seconds(10))
-        guard isOverdue(host) else { return .continuing }
-        let blockers = waits.map(\.message).joined(separator: "; ")
-        let message = "\(host.host) was not drained within \(drainTimeout.goNotation): \(blockers)"
-        return .halted(reason: .drainTimeout, message: message)
-    }
-
-    /// A volume that is attached to a rebooting host cannot follow its pod to another. After `drainTimeout`, the host
-    /// reboots anyway: no pod uses the volume there, and a reboot often frees it.
-    private func waitForVolumes(of host: HostRollout, after drain: NodeDrain) -> Wait? {
-        guard host.impact >= .reboot, host.node?.isReady == true else { return nil }
-        if drainTimeout > .zero, let entry = entry(of: host), entry.phase == .drained,
-            let since = entry.since?.notBefore(scope.snapshot.watchedSince, now: context.now),
-            context.now - since >= drainTimeout
-        {
-            return nil
+        // The drain gives up on the terminating pods of a dead kubelet by itself.
+        let blockers = waits.filter { $0.reason != .podTerminating || host.node?.isReady == true }.map(\.message)
+        guard host.request?.phase == .draining, host.stage == .draining, isOverdue(host), !blockers.isEmpty else {
+            return .continuing
         }
-        return drain.waitForVolumes(limitedBy: "spec.update.drainTimeout")
+        let message =
+            "\(host.host) was not drained within \(drainTimeout.goNotation): \(blockers.joined(separator: "; "))"
+        return .halted(reason: .drainTimeout, message: message)
     }
 
     private var drainTimeout: Duration { scope.updatePolicy.drainTimeout }
@@ -322,22 +275,6 @@ struct Rollout {
 
     private func entry(of host: HostRollout) -> HostRolloutStatus? { context.update.status(ofHost: host.host) }
 
-    /// Moves etcd's leadership away before the host goes down, which avoids an election. A host has one task at a time,
-    /// so this replaces the update's task, and `prepare` assigns that again afterwards.
-    private func moveLeadership(from host: HostRollout, _ decision: inout Decision) -> Wait? {
-        guard host.impact >= .serviceRestart, host.machine.datastoreMember?.isLeader == true,
-            scope.quorum.redundancy != .single
-        else { return nil }
-        var updated = host.machine
-        updated.task = HostTask(
-            id: "\(context.taskID)-move-leader", type: .moveDatastoreLeader, epoch: scope.epoch,
-            leaseTransitions: context.term.transitions)
-        decision.update(updated, from: host.machine)
-        return Wait(
-            .movingLeader, "\(host.host) is handing over etcd's leadership", on: host.machine.key,
-            unblockedBy: "the agent of \(host.host) finishes its task MoveDatastoreLeader")
-    }
-
     /// Opens the gate of the host's task.
     private func openGate(_ host: HostRollout, _ decision: inout Decision) {
         setGate(.proceed, of: host, desired: context.targetState, &decision)
@@ -348,6 +285,7 @@ struct Rollout {
     }
 
     private func wait(for host: HostRollout) -> Wait {
+        if host.machine.task?.type == .moveDatastoreLeader, !host.machine.isIdle { return host.machine.taskWait }
         if host.phase == .pending, let leaving = removal(by: host) {
             return Wait(
                 .machineDeleting, "\(host.host) is updated once \(leaving.hostName) has left the control plane",

@@ -144,9 +144,18 @@ struct RolloutContext {
         return !RevisionDiff(from: own, to: planned).impact(on: machine.hostName).touchesHosts
     }
 
-    /// Whether `name` is an update of this cluster that has ended.
-    func isOver(update name: String) -> Bool {
-        guard let other: ClusterUpdate = scope.find(name) else { return false }
-        return other.clusterName == scope.name && other.isFinal
+    /// Returns the disruption of a host by this update, whether its request is stored yet or not.
+    func disruption(of host: HostRollout) -> HostDisruption {
+        let approval = update.approval
+        var request = DisruptionRequest(.update, by: update.name, impact: host.impact)
+        request.taskID = taskID
+        if approval.allowsDowntime { request.waivers.append(.downtime) }
+        if approval.ignoresWindows { request.waivers.append(.windows) }
+        if approval.ignoresSystemPods || update.isAborted { request.waivers.append(.systemPods) }
+        if approval.isRepair { request.waivers.append(.repair) }
+        return HostDisruption(request, on: host.machine, in: scope, now: now)
     }
+
+    /// Whether the host goes down without a drain, and whatever the state of its pool.
+    func needsRepair(_ host: HostRollout) -> Bool { update.approval.isRepair && disruption(of: host).gates.isRepair }
 }

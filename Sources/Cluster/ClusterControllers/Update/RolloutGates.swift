@@ -4,7 +4,7 @@ import Disruption
 import Distributions
 import Revisions
 
-/// The preconditions for disrupting a host in an update.
+/// The preconditions for disrupting a host in an update: its own, and the ``DisruptionGates`` of every request.
 ///
 /// The verdict says whether it is the host's turn, and whether its pool can spare it. The remaining gates check that
 /// the cluster is ready. They never make a host yield, because its own drain may be what they wait for.
@@ -12,21 +12,21 @@ struct RolloutGates {
     let context: RolloutContext
     let hosts: [HostRollout]
 
-    private static let proxyStartTime = Duration.seconds(15)
-
     private var scope: ClusterScope { context.scope }
 
     func verdict(on host: HostRollout) -> Verdict {
-        if host.needsRepair(by: context.update) { return order(of: host) }
+        if context.needsRepair(host) { return order(of: host) }
         return order(of: host).and(approval(for: host)).and(budget(for: host))
     }
 
     /// Returns the wait before `host`, or `nil` if it may proceed.
     func wait(before host: HostRollout) -> Wait? {
-        if host.needsRepair(by: context.update) { return order(of: host).wait }
-        if let wait = order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait { return wait }
-        if let wait = probes(before: host) ?? turn(of: host) ?? context.missingContent ?? skew(of: host) { return wait }
-        return images(before: host) ?? content ?? systemPods(before: host) ?? serviceProxy(before: host)
+        if context.needsRepair(host) { return order(of: host).wait }
+        if let wait = order(of: host).wait ?? approval(for: host).wait { return wait }
+        let shared = context.disruption(of: host).gates
+        if let wait = shared.request.isActive ? shared.verdict.wait : shared.wait { return wait }
+        if let wait = turn(of: host) ?? context.missingContent ?? skew(of: host) { return wait }
+        return images(before: host) ?? content ?? systemPods(before: host)
     }
 
     /// The control plane goes first, one host at a time, and workers wait until all of it is done.
@@ -70,21 +70,7 @@ struct RolloutGates {
         return .blocked(.downtime(cause, on: update.key))
     }
 
-    private func budget(for host: HostRollout) -> Verdict {
-        let budget =
-            host.machine.role == .controlPlane
-            ? scope.controlPlaneBudget(now: context.now)
-            : scope.workerBudget(ofPool: host.machine.pool, now: context.now)
-        let update = context.update
-        let restart = PoolBudget.Operation.restart(update: update.key, allowsDowntime: update.approval.allowsDowntime)
-        return budget.verdict(on: host.impact.interruptsHosts ? restart : .reload, of: host.host)
-    }
-
-    /// Checks the layers' `readyToProceed` probes, but only before the cordon. The drain itself may make a probe fail
-    /// until the host is back.
-    private func probes(before host: HostRollout) -> Wait? {
-        host.isCordoned ? nil : ProbeGate(scope).wait(before: host.host, now: context.now)
-    }
+    private func budget(for host: HostRollout) -> Verdict { context.disruption(of: host).gates.verdict }
 
     /// Waits until all hosts have the new Kubernetes images, which they import when they prepare. `kubeadm upgrade`
     /// starts its health check, kube-proxy and CoreDNS on any Node, and there may be no registry. Hosts that cannot
@@ -140,23 +126,6 @@ struct RolloutGates {
             // A Node that lacks only its pod network is not Ready, but has pods.
             let runsPods = other.node.map { $0.isReady || $0.awaitsNetwork } ?? false
             return runsPods && !other.isDisrupted && other.absence == nil
-        }
-    }
-
-    /// kube-proxy has no readiness probe. Until it has synchronised, it keeps sending requests to the pods that a drain
-    /// evicts, and an upgrade of the control plane restarts it on every node.
-    private func serviceProxy(before host: HostRollout) -> Wait? {
-        guard !host.isDisrupted, !context.update.approval.ignoresSystemPods else { return nil }
-        let started = scope.snapshot.list(Pod.self, namespace: "kube-system").first { pod in
-            guard pod.label("k8s-app") == "kube-proxy", pod.isReady,
-                let since = pod.condition(.ready)?.lastTransitionTime
-            else { return false }
-            return since <= context.now && context.now < since + Self.proxyStartTime
-        }
-        return started.map {
-            Wait(
-                .systemPodStarting, "\(host.host) is not updated yet: \($0.name) has just started", on: $0.key,
-                unblockedBy: "the pod has been ready for \(Self.proxyStartTime.goNotation)")
         }
     }
 

@@ -18,8 +18,12 @@ extension EdgeCluster {
         for path in Self.sitePaths {
             if let reported = site.json[path: path] { json[path: path] = reported }
         }
-        // An absent `scaledPools` is a report too: no pool is scaled.
+        // The absence of these is a report too, such as that no pool is scaled any more.
         self.scaledPools = site.scaledPools
+        self.fences = site.fences
+        self.disruptions = site.disruptions
+        self.shutdown = site.shutdown
+        self.volumeSnapshots = site.volumeSnapshots
     }
 
     /// Removes the fields that the site writes.

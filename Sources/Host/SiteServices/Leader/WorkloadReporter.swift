@@ -28,8 +28,9 @@ public struct WorkloadReporter: Sendable {
             volumes = try await site.list(GroupKind(APIGroup.core, "PersistentVolume"), options).items
         }
         var nodes = try await site.list(Node.self)
-        // The cordon of an update ends before the next one starts.
-        for index in nodes.indices where nodes[index].annotation(Annotation.cordonedBy) != nil {
+        // The cordon of an update or a restart ends before the next one starts.
+        for index in nodes.indices where ![nil, "maintenance"].contains(nodes[index].annotation(Annotation.cordonedBy))
+        {
             nodes[index].isUnschedulable = false
         }
         let budgets = try await site.list(PodDisruptionBudget.self)

@@ -42,13 +42,11 @@ import Testing
     }
 
     @Test("Pods are listed again once a node is cordoned, since their watch may lag behind that of the nodes")
-    func relistsPodsAfterCordon() throws {
+    func relistsPodsAfterCordon() {
         var world = TestWorld.running()
-        world.approveUpdate(of: "os", to: "2.0.0")
-        world.run { $0.site.get(HostMachine.self, "edge-b")?.taskStatus?.phase == .prepared }
-        let update = try #require(world.update)
-        let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
-            .reconcile(update.key, in: world.site.snapshot, now: world.now)
+        world.maintain("b")
+        world.step()
+        let outcome = world.disruptionOutcome
         #expect(outcome.mutations.contains { $0.target == Node.key(name: "b") }, "\(outcome.mutations)")
         #expect(outcome.relists == [Pod.groupKind])
     }
@@ -170,7 +168,7 @@ import Testing
         let update = try #require(world.update)
         let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
             .reconcile(update.key, in: world.site.snapshot, now: world.now)
-        let evicted = outcome.mutations.filter { if case .evict = $0 { true } else { false } }
+        let evicted = world.disruptionOutcome.mutations.filter { if case .evict = $0 { true } else { false } }
         #expect(evicted.count == 1)
         #expect(outcome.waits.count { $0.reason == .podEvicting } == 2, "\(outcome.waits)")
         #expect(!outcome.waits.contains { $0.reason == .evictionRefused })
@@ -273,7 +271,8 @@ import Testing
         #expect(world.site.get(HostMachine.self, "edge-b")?.task?.type == .moveDatastoreLeader)
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == true)
         world.run(rounds: 5)
-        #expect(world.site.get(Node.self, "b")?.isUnschedulable == false, "\(world.waitReasons)")
+        #expect(world.site.get(Node.self, "b")?.isUnschedulable == (reason == "maintenance"))
+        #expect(world.site.get(Node.self, "b")?.annotation(Annotation.cordonedBy) != name)
     }
 
     @Test("A host reboots once its volumes have detached, or the timeout has expired", arguments: [true, false])

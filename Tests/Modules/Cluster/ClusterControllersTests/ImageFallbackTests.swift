@@ -8,8 +8,8 @@ struct ImageFallbackTests {
     private static let previous = "sha256:" + String(repeating: "7", count: 64)
 
     /// Returns a site whose hosts have last reached the hub with the image in their other slot.
-    private func cutOff(_ policy: JSONValue = ["fallbackAfter": "2m"]) -> TestWorld {
-        var world = TestWorld.running(workers: ["w"])
+    private func cutOff(_ policy: JSONValue = ["fallbackAfter": "2m"], isAlone: Bool = false) -> TestWorld {
+        var world = isAlone ? TestWorld.running(["a"]) : TestWorld.running(workers: ["w"])
         world.edit { $0.spec["update"] = policy }
         world.run(rounds: 3)
         world.linkIsUp = false
@@ -46,6 +46,16 @@ struct ImageFallbackTests {
         world.run(rounds: 100)
         #expect(tried(in: world).map { $0.task?.id } == [host.task?.id] && !isCordoned(world))
         #expect(tried(in: world).first?.taskStatus?.phase == .reverted)
+    }
+
+    @Test("The only host reboots only if the cluster allows that, and never during a hold")
+    func respectsDowntimeAndHolds() {
+        for (allows, isHeld) in [(false, false), (true, true), (true, false)] {
+            var world = cutOff(["fallbackAfter": "2m", "fallbackDowntime": .bool(allows)], isAlone: true)
+            if isHeld { world.hold(on: "a", for: .seconds(3600)) }
+            world.run(rounds: 45)
+            #expect((tried(in: world).first?.task?.gate == .proceed) == (allows && !isHeld))
+        }
     }
 
     @Test("Nothing happens at an offline site, outside its windows, without a budget, or once a host reaches the hub")

@@ -29,7 +29,7 @@ import Testing
         #expect(world.site.get(HostMachine.self, "edge-w")?.running?.osVersion == "2.0.0")
     }
 
-    @Test("Maintenance ends a host's drain, but not a task whose gate is already open")
+    @Test("Maintenance takes over an update's drain, but does not end a task whose gate is already open")
     func maintenanceEndsOnlyDrain() {
         var world = TestWorld.drainingWorker()
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == true)
@@ -38,7 +38,7 @@ import Testing
         world.run(rounds: 3)
         world.setBudget("held", disruptionsAllowed: 1)
         world.run(rounds: 10)
-        #expect(world.site.get(Node.self, "w")?.isUnschedulable == false)
+        #expect(world.site.get(Node.self, "w")?.annotation(Annotation.cordonedBy) == "maintenance")
         #expect(world.site.get(HostMachine.self, "edge-w")?.task?.gate == .prepare)
         #expect(world.waitReasons.contains("HostInMaintenance"))
         proceeding.setBudget("held", disruptionsAllowed: 1)
@@ -54,7 +54,7 @@ import Testing
         world.maintain("c")
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run(rounds: 20)
-        #expect(!world.site.log.contains { $0.hasPrefix("update Node") })
+        #expect(world.site.log.filter { $0.hasPrefix("update Node") } == ["update Node c"])
         #expect(
             world.remedies(of: "MaxUnavailable") == ["spec.maintenance is cleared on the EdgeHost c at the hub"])
     }

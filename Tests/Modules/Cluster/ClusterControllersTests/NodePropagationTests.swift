@@ -27,7 +27,9 @@ struct NodePropagationTests {
         }
         change(
             1, &world, labels: ["floor": "1", "tier": "till", "kubernetes.io/os": "linux"],
-            taints: [["key": "till", "effect": "NoSchedule"], ["key": "closed", "value": "", "effect": "NoExecute"]])
+            taints: [
+                ["key": "till", "effect": "NoSchedule"], ["key": "closed", "value": "", "effect": "PreferNoSchedule"],
+            ])
         var node = try #require(world.site.get(Node.self, "w"))
         #expect(node.labels == others.merging(["floor": "1", "tier": "till"]) { $1 })
         #expect(node.taints.map(\.key) == ["by-hand", "till", "closed"])

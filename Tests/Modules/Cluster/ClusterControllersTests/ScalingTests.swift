@@ -52,7 +52,8 @@ import Testing
         }
         #expect(
             log == [
-                "delete Machine edge-e", "update Node e", "update HostMachine edge-a", "update Machine edge-e",
+                "delete Machine edge-e", "update HostMachine edge-e", "update Node e", "update HostMachine edge-e",
+                "update HostMachine edge-a", "update Machine edge-e",
                 "delete HostMachine edge-e", "update HostMachine edge-e", "update HostMachine edge-e",
                 "delete HostConfig edge-e", "delete Node e", "update Machine edge-e",
             ])

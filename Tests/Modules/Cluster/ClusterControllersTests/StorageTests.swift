@@ -200,7 +200,7 @@ import Testing
         let update = try #require(world.update)
         let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
             .reconcile(update.key, in: world.site.snapshot, now: world.now)
-        #expect(outcome.mutations.contains(.evict(pod.key, uid: pod.uid)))
+        #expect(world.disruptionOutcome.mutations.contains(.evict(pod.key, uid: pod.uid)))
         #expect(outcome.waits.contains { $0.message == "the virtual machine web/held has not left b yet" })
     }
 }

@@ -39,7 +39,7 @@ import Testing
         (.available, "allowed", "allowed"), (.notJoined, "allowed", "allowed"), (.awaitingQuorum, "allowed", "allowed"),
         (.maintenance, blocked, "allowed"), (.abandoned, "allowed", blocked), (.cordoned, deferred, deferred),
         (.disrupted, deferred, deferred), (.stalled, blocked, blocked), (.unready, blocked, blocked),
-        (.leaving, blocked, blocked),
+        (.leaving, blocked, blocked), (.outOfService, blocked, blocked),
     ]
 
     @Test("Another worker's availability decides on a restart and on a removal", arguments: neighbours)
@@ -63,12 +63,10 @@ import Testing
         #expect(Self.text(of: budget.verdict(on: Self.restart, of: "b")) == Self.blocked)
     }
 
-    @Test("Recorded removals use up maxUnavailable")
-    func countsRecordedRemovals() {
-        var budget = Self.workers([.available, .available, .available], maxUnavailable: 2)
-        budget.recordRemoval(of: "a")
-        #expect(budget.verdict(on: .remove, of: "b") == .allowed)
-        budget.recordRemoval(of: "b")
+    @Test("Removals use up maxUnavailable")
+    func countsRemovals() {
+        #expect(Self.workers([.leaving, .available], maxUnavailable: 2).verdict(on: .remove, of: "b") == .allowed)
+        let budget = Self.workers([.leaving, .leaving, .available], maxUnavailable: 2)
         let remedy = budget.verdict(on: .remove, of: "c").wait?.unblockedBy
         #expect(remedy == "a has left the pool, or the pool's maxUnavailable is raised")
     }
@@ -102,6 +100,10 @@ import Testing
         Row(operation: approvedRestart, members: ".+", expected: "allowed"),
         Row(operation: approvedRestart, members: "++", expected: quorumAtRisk),
         Row(operation: .reload, members: "++", expected: "allowed"),
+        Row(operation: .restartUnavailable, members: "+++", states: ["a": .unready], expected: "allowed"),
+        Row(
+            operation: .restartUnavailable, members: "+++", states: ["a": .disrupted],
+            expected: "blocked: HostDisrupted"),
         Row(operation: .reload, members: "+++", states: ["a": .maintenance], expected: blocked),
         Row(operation: .remove, members: "++++", desiredSize: 3, expected: "allowed"),
         Row(operation: .remove, members: "++", desiredSize: 1, expected: "allowed"),

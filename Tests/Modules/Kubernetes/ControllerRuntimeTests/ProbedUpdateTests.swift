@@ -106,7 +106,7 @@ struct ProbedUpdateTests {
             client: site, reconcilers: [ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))], time: time,
             random: CountedRandom(), name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
             reading: Reconcilers.siteQueries)
-        func gate() async throws -> HostTask.Gate? { HostMachine(try await site.get(Self.machine)).task?.gate }
+        func requests() async throws -> Int { HostMachine(try await site.get(Self.machine)).disruptions.count }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await runner.run() }
             try await until {
@@ -116,13 +116,13 @@ struct ProbedUpdateTests {
                     $0["reason"] == "ProbeFailed" && $0["message"]?.stringValue?.contains("degraded") == true
                 }
             }
-            #expect(try await gate() == .prepare)
+            #expect(try await requests() == 0)
             var healthy = try await site.get(volume("").key)
             healthy.json["status", "robustness"] = "healthy"
             _ = try await site.update(healthy, subresource: .status, WriteOptions(fieldManager: "test"))
             try await until {
                 time.pass(.seconds(10))
-                return try await gate() == .proceed
+                return try await requests() == 1
             }
             group.cancelAll()
         }

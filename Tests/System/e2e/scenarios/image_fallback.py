@@ -15,7 +15,7 @@ SYSTEMS = [ISOLATED]
 
 def run(test: Scenario):
     hosts = [host] = test.start_hosts(1)
-    policy = {"fallbackAfter": "30s", "validateTimeout": "80s", "validateLimit": "80s"}
+    policy = {"fallbackAfter": "30s", "fallbackDowntime": True, "validateTimeout": "80s", "validateLimit": "80s"}
     test.create_cluster([control_plane(hosts)], update=policy)
     system = systems.system(**ISOLATED)
     update = test.propose(test.lab.system_change(system))

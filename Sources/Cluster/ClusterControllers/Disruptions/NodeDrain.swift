@@ -19,6 +19,8 @@ struct NodeDrain {
     private let author: String
     private let since: Timestamp?
     private let awaitsTermination: Bool
+    /// Limits the drain to some pods.
+    var selects: (Pod) -> Bool = { _ in true }
 
     /// - Parameters:
     ///   - author: Recorded with the cordon, so that nothing else uncordons the node.
@@ -98,12 +100,15 @@ struct NodeDrain {
             since: since, unblockedBy: "the storage driver detaches them, or \(limit) expires")
     }
 
+    /// Whether the node is cordoned, and has no pods to evict.
+    var isComplete: Bool { node.isUnschedulable && remainingPods.isEmpty }
+
     /// The pods that still have to be evicted or to terminate.
     var remainingPods: [Pod] { snapshot.list(Pod.self).filter(mustBeEvicted) }
 
     private func mustBeEvicted(_ pod: Pod) -> Bool {
         pod.nodeName == node.name && !pod.isFinished && !pod.isMirror && !pod.isFromDaemonSet
-            && !wasScheduledDespiteCordon(pod)
+            && !wasScheduledDespiteCordon(pod) && selects(pod)
             && (awaitsTermination || !pod.isDeleting)
     }
 
@@ -130,9 +135,8 @@ func cordon(_ node: Node, author: String, _ decision: inout Decision) {
     decision.update(cordoned, from: node)
 }
 
-/// Uncordons a node if `author` cordoned it. A cordon that a user had set before stays.
-func uncordon(_ node: Node, author: String, _ decision: inout Decision) {
-    guard node.annotation(Annotation.cordonedBy) == author else { return }
+/// Lifts Corbel's cordon. A cordon that a user had set before stays.
+func uncordon(_ node: Node, _ decision: inout Decision) {
     var uncordoned = node
     if node.annotation(Annotation.cordonedBefore) == nil { uncordoned.isUnschedulable = false }
     uncordoned.annotations[Annotation.cordonedBy] = nil

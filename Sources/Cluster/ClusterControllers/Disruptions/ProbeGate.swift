@@ -2,7 +2,7 @@ import ControlLoop
 import CorbelAPI
 import Disruption
 
-/// Decides whether the layers' `readyToProceed` probes let a working host go down, to be updated or removed.
+/// Decides whether the layers' `readyToProceed` probes let a working host go down.
 ///
 /// Its callers never hold back a join, or the removal of a failed host: storage may recover only after those.
 struct ProbeGate {
@@ -37,7 +37,7 @@ struct ProbeGate {
 
     /// Hosts go down one at a time in all pools together, since no probe shows what a drain is about to do.
     private func otherHost(than host: String, now: Timestamp) -> Wait? {
-        let busy: [Availability] = [.cordoned, .disrupted, .leaving]
+        let busy: [Availability] = [.cordoned, .disrupted, .outOfService, .leaving]
         let other = scope.machines.first {
             $0.hostName != host && busy.contains(scope.availability(of: MachineView($0, in: scope), now: now))
         }
@@ -48,8 +48,7 @@ struct ProbeGate {
         }
     }
 
-    /// Records that a host starts to leave, or has left. Call it before that write: each pool has its own reconcile,
-    /// and of two that decide on the same snapshot, the second one then ends with a conflict.
+    /// Records that a host has left.
     func recordRemoval(of host: String, now: Timestamp, _ decision: inout Decision) {
         guard !isEmpty, let cluster = scope.cluster, !cluster.isDeleting else { return }
         var changed = cluster
