@@ -27,14 +27,17 @@ public struct ClusterPlan: Sendable, Hashable {
     /// The forecast, if a rehearsal was requested.
     var forecast: PlanForecast?
 
+    /// The `NoExecute` taints that nodes get, in sentences.
+    public internal(set) var evictions: [String] = []
+
     /// How many virtual machines are created and deleted, in sentences.
     public var providerActions: [String] { MembershipChange.providerActions(in: membership) }
 
-    var hasChanges: Bool { plan.hasChanges || !membership.isEmpty }
+    var hasChanges: Bool { plan.hasChanges || !membership.isEmpty || !evictions.isEmpty }
 
     /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
     /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`),
-    /// `downloadBytes`, the start
+    /// `evictions`, `downloadBytes`, the start
     /// of the next maintenance window (`windowOpensAt`), the date `kubernetesEndOfLife`, and the `forecast` of the
     /// requested rehearsal or else of the pending update.
     public var json: JSONValue {
@@ -42,6 +45,7 @@ public struct ClusterPlan: Sendable, Hashable {
         json["namespace"] = .string(namespace)
         json["digest"] = .string(revision.digest)
         json["membership"] = .array(membership.map(\.json))
+        if !evictions.isEmpty { json["evictions"] = JSONValue(evictions) }
         json["provisioning"] = provisioning.map { .string($0) }
         json["findings"] = preflight?.json
         json["contentCheck"] = preflight?.content?.json
@@ -74,7 +78,10 @@ public struct ClusterPlan: Sendable, Hashable {
         let support = preflight?.endOfLife.map { "\nSupport:\n    \($0.sentence)\n" } ?? ""
         let fallback = preflight?.fallback.map { "\nFallback:\n    \($0)\n" } ?? ""
         let download = images.downloadBytes.map { "\nDownload:\n    \(ByteCount.sentence(downloading: $0))\n" } ?? ""
-        let sections = [progress, plan.text, download, window, fallback, members, hasChanges ? support : "", checks]
+        let taints = evictions.isEmpty ? "" : "\nEvictions:\n" + evictions.map { "    \($0)\n" }.joined()
+        let sections = [
+            progress, plan.text, download, window, fallback, members, taints, hasChanges ? support : "", checks,
+        ]
         return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
     }

@@ -1,3 +1,4 @@
+import APIMachinery
 import CorbelAPI
 import EdgeClusterController
 import Reports
@@ -39,7 +40,20 @@ struct PlanInput: Sendable {
             embeddedOrigins: originRevisions,
             membership: MembershipChange.changes(
                 from: before.map { $0.scaled($0.pools) } ?? [], to: cluster.scaled(cluster.pools)),
-            provisioning: provisioning, update: plan.hasChanges ? update : nil)
+            provisioning: provisioning, update: plan.hasChanges ? update : nil, evictions: evictions)
+    }
+
+    private var evictions: [String] {
+        cluster.pools.flatMap { pool -> [String] in
+            // The control plane keeps its nodes if its pool is renamed.
+            let former = before?.pools.first { $0.role == pool.role && ($0.name == pool.name || $0.role != .worker) }
+            guard let former else { return [] }
+            return pool.evictingTaints.filter { !former.evictingTaints.contains($0) }.map {
+                "the pods of the pool \(pool.name) that do not tolerate "
+                    + "\($0.key)\($0.value.isEmpty ? "" : "=\($0.value)")"
+                    + ":NoExecute are evicted host by host, within their budgets and the maintenance windows"
+            }
+        }
     }
 
     /// Returns what the change adds that is not tested. A cluster that runs it already gets no warning.

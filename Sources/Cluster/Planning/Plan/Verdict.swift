@@ -21,7 +21,8 @@ public struct Verdict: Sendable, Hashable {
             let name = plan.plan.clusterName
             if plan.hasChanges { warnings += plan.plan.warnings.map { "\(name): \($0.message)" } }
             // Where an approval follows, the finding blocks that instead.
-            let needsApproval = plan.hasChanges && plan.plan.fromRevision != nil
+            warnings += plan.evictions.map { "\(name): \($0)" }
+            let needsApproval = (plan.plan.hasChanges || !plan.membership.isEmpty) && plan.plan.fromRevision != nil
             for finding in plan.preflight?.findings ?? [] where finding.reason == .agentCapabilityMissing {
                 let problem = UserFacingError("\(name): \(finding.message)", hint: finding.remedy)
                 if needsApproval { warnings.append(problem.message) } else { errors.append(problem) }

@@ -36,6 +36,9 @@ extension Preflight {
             Finding(
                 .risks, .clusterUnhealthy, message: $0, remedy: "fix this first, unless the change itself fixes it")
         }
+        findings += messages(.nodeCordoned).map {
+            Finding(.warns, .nodeCordoned, message: $0, remedy: "at the site, run `kubectl uncordon`")
+        }
         findings += messages(.resourceThreshold, .red).map {
             Finding(.risks, .diskFull, message: $0, remedy: "free some space on the disk")
         }

@@ -48,8 +48,9 @@ public struct Preflight: Sendable, Hashable {
         addsHosts = plan.fromRevision == nil || isPending || !joining.isEmpty
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         let delay = cluster.updatePolicy.fallbackAfter
+        let mayFallBack = plan.downtime == nil || cluster.updatePolicy.allowsFallbackDowntime
         fallback =
-            impact == .repave && delay > .zero && !target.kubernetesImages.isEmpty
+            impact == .repave && delay > .zero && mayFallBack && !target.kubernetesImages.isEmpty
             ? "if no host reaches the hub with the new OS image for \(delay.goNotation), one control-plane host "
                 + "reboots into its previous image, and back if that does not help (spec.update.fallbackAfter)" : nil
         window = AwaitedWindow(

@@ -7,7 +7,7 @@ struct DrainCheck {
     private static let findingLimit = 20
 
     private var nodes: [Node]
-    private var pods: [Pod]
+    private(set) var pods: [Pod]
     private let budgets: [PodDisruptionBudget]
     /// The virtual machines that need no room on another host, as `namespace/name`. They have findings of their own.
     private let unmigratable: Set<String>

@@ -41,7 +41,10 @@ public struct UnmigratableMachine: NestedObject {
     /// Returns what a change does to the machine; `nil` if it does not drain the machine's host.
     func finding(for plan: UpdatePlan, leaving: [String]) -> Finding? {
         // A single host is not drained, and its plan announces downtime.
-        let drained = leaving + (plan.hosts.count > 1 ? plan.drainedHosts : [])
+        finding(draining: leaving + (plan.hosts.count > 1 ? plan.drainedHosts : []))
+    }
+
+    func finding(draining drained: [String]) -> Finding? {
         guard drained.contains(self.host) else { return nil }
         let cause = DryRunVerdict.excerpt(of: self.cause ?? "its evictionStrategy is None")
         let message = "the virtual machine \(DryRunVerdict.excerpt(of: self.name)) cannot migrate, and"
