@@ -19,15 +19,34 @@ struct ClusterProblems {
     init(of cluster: EdgeCluster, in snapshot: Snapshot, now: Timestamp) {
         // A cluster is not expected to be healthy while it is being provisioned.
         let isRunning = [.running, .updating].contains(cluster.phase)
+        // Nothing is expected of a site that is shut down, unless its hosts are back and Kubernetes is not.
+        let failsToStart = cluster.health?.findings.first?.reason == .kubernetesDown
+        if let shutdown = cluster.shutdown, !failsToStart, now < shutdown.alertsResumeAt {
+            isReportCurrent = false
+            isComplete = false
+            nextDeadline = shutdown.alertsResumeAt
+            return
+        }
         isReportCurrent = cluster.reportedHealth == nil
         isComplete = isRunning && isReportCurrent
-        addOverdue(isReportCurrent ? cluster.waits : cluster.hubWaits, now: now)
+        let excused = cluster.excusedHosts
+        let excusedObjects = excused.flatMap { [$0, ObjectName.machine($0, of: cluster.name)] }
+        let waits = (isReportCurrent ? cluster.waits : cluster.hubWaits).filter { wait in
+            let object = String(wait.on.split { $0 == "/" || $0 == " " }.last ?? "")
+            return wait.reason == .hostInMaintenance || !excusedObjects.contains(object)
+        }
+        addOverdue(waits, now: now)
+        // The only host of a site cannot be switched off without the site.
+        guard cluster.members.isEmpty || !excused.isSuperset(of: cluster.members) else { return }
         guard isRunning else { return }
         let hosts = cluster.members.compactMap { snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: $0) }
         // A hub that has just started knows nothing about a host until its heartbeat is overdue.
         let awaitsHeartbeats = hosts.contains { $0.condition(.reachable)?.status == .unknown }
         for finding in cluster.health?.findings ?? [] where finding.reason != .siteUnreachable || !awaitsHeartbeats {
             guard let name = finding.reason?.alertName else { continue }
+            if let subject = finding.subject?.key, subject.kind == EdgeHost.groupKind, excused.contains(subject.name) {
+                continue
+            }
             add(name, finding.message, isCritical: finding.level == .red || finding.reason == .siteUnreachable)
         }
         guard isComplete else { return }
@@ -53,7 +72,9 @@ struct ClusterProblems {
     /// A site that has lost its quorum cannot report that, so the hub's own view of the hosts counts too.
     private mutating func addUnreportedHosts(_ hosts: [EdgeHost], of cluster: EdgeCluster) {
         let site = SiteConnectivity(cluster, hosts: hosts)
-        guard case .staleReport(let lost) = site, let warning = site.staleReportWarning else { return }
+        guard case .staleReport(let lost) = site, let warning = site.staleReportWarning,
+            !cluster.excusedHosts.isSuperset(of: lost)
+        else { return }
         let lostVoters = cluster.controlPlaneMembers.count { lost.contains($0) }
         let isQuorumLost = lostVoters > 0 && 2 * lostVoters >= cluster.controlPlaneMembers.count
         add(HealthCheck.Name.nodeHeartbeat.rawValue, warning, isCritical: isQuorumLost)
@@ -65,6 +86,10 @@ struct ClusterProblems {
             severity: isCritical ? .critical : earlier?.severity ?? .warning,
             message: (earlier.map { "\($0.message); \(message)" } ?? message).asNotificationText)
     }
+}
+
+extension SiteShutdown {
+    fileprivate var alertsResumeAt: Timestamp { self.returnedAt.map { $0 + Self.startTimeout } ?? self.returnBy }
 }
 
 extension String {

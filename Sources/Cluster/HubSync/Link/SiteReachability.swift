@@ -36,8 +36,13 @@ public struct SiteReachability {
             return
         }
         let message = "all hosts are unreachable: \(hosts.map(\.name).joined(separator: ", "))"
-        let finding = HealthStatus.Finding(level: .unknown, reason: .siteUnreachable, message: message)
-        cluster.health = HealthStatus(level: .unknown, findings: [finding])
+        var findings = [HealthStatus.Finding(level: .unknown, reason: .siteUnreachable, message: message)]
+        if let shutdown = cluster.shutdown, shutdown.stage != .starting {
+            findings[0].message =
+                "the site was shut down at \(shutdown.startedAt.rfc3339), "
+                + "and is due back by \(shutdown.returnBy.rfc3339)"
+        }
+        cluster.health = HealthStatus(level: .unknown, findings: findings)
         cluster.reportedHealth = report
         cluster.lastHeartbeatTime = hosts.compactMap { $0.lastHeartbeatTime }.max()
     }

@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Revisions
 
 /// What a host is to ask of a neighbour's management controller. It has the password, so it is never stored.
 public struct PowerRequest: Sendable {
@@ -12,10 +13,12 @@ public struct PowerRequest: Sendable {
 
     public let action: Action
     public let image: String?
+    /// Whether the power is taken from a member that the site has not drained. Only the hub reads it.
+    public let isForced: Bool
     public var bmc = ManagementController()
     public var credentials: Secret?
 
-    /// Reads `action`, and optionally `image`, `bmc` and `credentials`.
+    /// Reads `action`, and optionally `force`, `image`, `bmc` and `credentials`.
     ///
     /// - Throws: `badRequest` for an unknown action.
     public init(json: JSONValue) throws(StatusError) {
@@ -25,6 +28,7 @@ public struct PowerRequest: Sendable {
         }
         self.action = action
         image = json["image"]?.stringValue
+        isForced = json["force"] == "true"
         bmc = ManagementController(json: json["bmc"] ?? [:])
         credentials = json["credentials"].map { Secret(json: ["data": $0]) }
     }
@@ -50,10 +54,18 @@ public struct PowerRequest: Sendable {
             if let fence, [.poweringOff, .evacuating].contains(fence.phase) {
                 return "\(host.name) is being fenced, and has to stay off until its volumes have been detached"
             }
-            guard action != .on, cluster?.members.contains(host.name) == true, host.isTrue(.reachable),
-                !host.isInMaintenance
-            else { return nil }
-            return "\(host.name) is running in the cluster \(cluster?.name ?? ""); use `corbel host restart "
+            guard action != .on, !isForced, let cluster, cluster.members.contains(host.name) else { return nil }
+            // A host that has only lost its link to the hub still runs pods, so the site's report decides.
+            guard cluster.reportedHealth == nil else {
+                return "the site of \(cluster.name) does not report, so \(host.name) may be in use; pass --force"
+            }
+            let isDrained = cluster.disruptions.contains { $0.host == host.name && $0.keepsHostOut }
+            let isDown = (cluster.health?.findings ?? []).contains {
+                [.hostUnreachable, .nodeMissing, .hostBooting].contains($0.reason) && $0.subject?.name == host.name
+            }
+            if isDrained || isDown { return cluster.quorumRisk(without: host.name) }
+            return
+                "\(host.name) is running in the cluster \(cluster.name), and is not drained; use `corbel host restart "
                 + "\(host.name)`, or first run `corbel host maintain \(host.name)`"
         }
     }

@@ -11,6 +11,8 @@ public enum SiteConnectivity: Sendable, Hashable {
     case staleReport(unreachableHosts: [String])
     /// No host of the site is reachable. `since` is when the last host became unreachable, if known.
     case unreachable(since: Timestamp?)
+    /// No host is reachable, because a user has shut the site down.
+    case shutDown(since: Timestamp, returnBy: Timestamp)
 
     /// The maximum number of hosts that a message names.
     private static let maxListedHosts = 3
@@ -20,10 +22,12 @@ public enum SiteConnectivity: Sendable, Hashable {
         fileprivate let isAtSite: Bool
         fileprivate let isUnreachable: Bool
         fileprivate let unreadyHosts: Int
+        fileprivate let shutdown: SiteShutdown?
 
         public init(_ cluster: EdgeCluster) {
             (isAtSite, isUnreachable) = (cluster.isAtSite, cluster.isSiteUnreachable)
             unreadyHosts = max(cluster.hostCount - cluster.readyHosts, 0)
+            shutdown = cluster.shutdown
         }
     }
 
@@ -57,6 +61,8 @@ public enum SiteConnectivity: Sendable, Hashable {
     public init(_ report: Report, members: [Member]) {
         if !report.isAtSite {
             self = .notPivoted
+        } else if report.isUnreachable, let shutdown = report.shutdown, shutdown.stage != .starting {
+            self = .shutDown(since: shutdown.startedAt, returnBy: shutdown.returnBy)
         } else if report.isUnreachable {
             self = .unreachable(since: members.filter { $0.isReachable != true }.compactMap(\.since).max())
         } else {
@@ -66,10 +72,16 @@ public enum SiteConnectivity: Sendable, Hashable {
     }
 
     /// Whether no host of the site is reachable, so that only its last report is known.
-    public var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
+    public var isUnreachable: Bool { if case .unreachable = self { true } else { isShutDown } }
+
+    public var isShutDown: Bool { if case .shutDown = self { true } else { false } }
 
     /// Returns a sentence that says how long the site has been unreachable; `nil` if it is not unreachable.
     public func outageMessage(now: Timestamp) -> String? {
+        if case .shutDown(let since, let returnBy) = self {
+            return "The site was shut down \(HumanDuration.text(max(now - since, .zero))) ago, and "
+                + "\(now < returnBy ? "is" : "was") due back by \(returnBy.rfc3339)"
+        }
         guard case .unreachable(let since) = self else { return nil }
         guard let since else { return "The site is unreachable" }
         return "The site has been unreachable for \(HumanDuration.text(max(now - since, .zero)))"
@@ -94,6 +106,10 @@ public enum SiteConnectivity: Sendable, Hashable {
                 reason: .hostUnreachable, message: staleReportWarning ?? "",
                 unblockedBy: "these hosts are reachable again; the site reports only while its API server is "
                     + "available, which `corbel connect \(target) -- kubectl get nodes` shows")
+        case .shutDown(let since, _):
+            return RecordedWait(
+                reason: .siteShutdown, message: "the site is shut down", since: since,
+                unblockedBy: "its hosts are switched on, or get power again")
         case .unreachable(let since):
             // While the site is unreachable, the hub writes a single finding that names the hosts.
             let message = cluster.health?.findings.first?.message ?? "no host is reachable"

@@ -21,6 +21,7 @@ public struct UpdateWaits: Sendable {
         if update.needsDecision {
             return reported.contains { $0.reason == .pendingApproval } ? reported : [missingApproval] + reported
         }
+        if case .shutDown(let since, _) = site { return [siteUnreachable(since: since)] + reported }
         if case .unreachable(let since) = site { return [siteUnreachable(since: since)] + reported }
         // The reported halt is from the previous attempt.
         if update.awaitsRetry { return [notAcknowledged] }

@@ -14,7 +14,8 @@ extension SiteGateway {
     ) async throws -> APIResponse {
         var order = try PowerRequest(json: parameters)
         guard let bmc = host.bmc, let name = bmc.credentialsFrom?.name else {
-            throw StatusError(.conflict, "\(host.name) has no management controller; set spec.bmc of its EdgeHost")
+            throw StatusError(
+                .conflict, "\(host.name) has no BMC; set spec.bmc of its EdgeHost, or use `corbel host shutdown`")
         }
         let cluster = try await cluster(of: host)
         if let blocker = order.blocker(for: host, in: cluster) { throw StatusError(.conflict, blocker) }

@@ -168,4 +168,30 @@ import Testing
         world.report(nil, for: 60)
         #expect(world.sent == ["WaitOverdue Firing Warning", "WaitOverdue Resolved Warning"])
     }
+
+    @Test("A site that is shut down raises an alert only when it is overdue, or does not start")
+    func awaitsReturn() throws {
+        var world = World()
+        world.cluster.shutdown = try SiteShutdown(timeout: .seconds(60), backIn: .seconds(7200), now: world.now)
+        var broken = world
+        world.report(.siteUnreachable, .unknown, for: 3600)
+        #expect(world.sent == [] && world.requeue == .seconds(3600))
+        for _ in 1...2 { world.report(.siteUnreachable, .unknown, for: 3600) }
+        broken.report(.kubernetesDown, .red, for: 3600)
+        #expect(world.sent.count == 1 && broken.sent.count == 1)
+    }
+
+    @Test("A host in maintenance raises no alert, but its neighbour does", arguments: ["a", "b"])
+    func excusesMaintenance(host: String) {
+        var world = World()
+        world.cluster.hostsInMaintenance = ["a": world.now]
+        let finding = HealthStatus.Finding(level: .yellow, reason: .hostUnreachable, message: "off").about(host: host)
+        world.cluster.health = HealthStatus(level: .yellow, findings: [finding])
+        var wait = RecordedWait(
+            reason: .nodeNotReady, message: "off", on: Node.key(name: host).description, unblockedBy: "on")
+        wait.deadline = world.now
+        world.cluster.waits = [wait]
+        world.settle()
+        #expect(world.log?.alerts.count ?? 0 == (host == "a" ? 0 : 2))
+    }
 }
