@@ -6,4 +6,7 @@ public protocol MachinePower: Sendable {
     /// Requests a reboot. Returns when the request was accepted; the process ends soon after. State that must survive
     /// has to be durable before the call. A crash before the reboot leaves the machine running.
     func reboot() async throws
+
+    /// Requests that the machine switches itself off, in the same way.
+    func powerOff() async throws
 }

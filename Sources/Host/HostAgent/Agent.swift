@@ -106,7 +106,7 @@ public struct Agent: Sendable {
             metadata: ["namespace": "\(registration.namespace)", "host": "\(registration.name)"])
         var services = makeServices(host, registration)
         services.localManagement = localManagement
-        await host.attach(services.link, power: services.effects.power)
+        await host.attach(services.link, access: services.access, power: services.effects.power)
         await host.clock.attach(services.link) { [access = services.access] in
             await access.memberAddresses(in: registration.namespace)
         }

@@ -163,6 +163,12 @@ struct AgentServices: Sendable {
         let preparer = RestorePreparer(
             registration: registration, executor: executor, hub: hub, machine: link, logger: logger)
         return requests.all + [
+            PowerController(
+                power: HostPower(configuration: configuration, effects: effects, link: link), link: link,
+                bootID: facts.bootID, respond: { [hub] in try await hub.respond(with: $0, to: $1) }, logger: logger),
+            ShutdownController(
+                hostName: configuration.name, bootID: facts.bootID, effects: effects, record: record, link: link,
+                node: { [access] in try await access.node() }, logger: logger),
             ReconcileStageController(executor: executor), AccessController(executor: executor),
             SharedKeysController(executor: executor),
             KubernetesImageController(executor: executor) { [link] in await link.report?.running },

@@ -23,6 +23,9 @@ public protocol LocalHost: Sendable {
     /// Starts an empty hub that the host's cluster can move to, and returns an administrator's kubeconfig of it.
     func startStandbyHub(for user: String) async throws -> String
 
+    /// Returns what a reboot would move and stop, and what blocks it, as lines.
+    func disruptionPlan() async -> [String]
+
     /// Makes a change. One that may end the connection starts a moment after the call has returned.
     func perform(_ change: LocalChange) async throws
 }
@@ -53,9 +56,11 @@ public enum LocalChange: Sendable, Hashable {
     case hold(UpdateHold?)
     /// Forbids or allows the shells that users open through the hub.
     case forbidShells(Bool)
-    /// Unless it is forced, the host refuses during a task, and if its datastore would lose its quorum.
-    case reboot(isForced: Bool)
+    /// Unless it is forced, a member of a cluster waits until its site has drained it.
+    case reboot(isForced: Bool, staysOff: Bool)
+    /// Unless it is forced, the host refuses during a task, and if its cluster cannot spare it.
     case reset(isForced: Bool)
+    case shutDownSite(SiteShutdown)
 }
 
 /// The hub that a host is to register with.

@@ -27,6 +27,9 @@ public struct LocalStatus: Sendable {
     public var approvalURL: String?
     /// Whether the host's cluster has yet to learn of the last change of the hold.
     public var isHoldPending = false
+    /// A user's restart or power-off that is not over.
+    public var disruption: DisruptionRequest?
+    public var isOfControlPlane = false
     /// Whether a person at the site has forbidden shells through the hub.
     public var forbidsShells = false
     /// The systemd units whose logs users may read.

@@ -1,5 +1,6 @@
 import CloudConfig
 import CloudConfigRunner
+import CorbelAPI
 import Daemon
 
 /// The parsed command line. The agent does not link ArgumentParser, which depends on Foundation.
@@ -9,6 +10,7 @@ enum AgentCommand: Sendable, Hashable {
     case site
     case persistentPaths
     case startHub
+    case shutdown(timeout: Duration, backIn: Duration)
     case install(medium: String)
     case readCIData(directory: String)
     case version(isJSON: Bool = false)
@@ -24,6 +26,7 @@ enum AgentCommand: Sendable, Hashable {
                corbel-agent install DIRECTORY
                corbel-agent cidata DIRECTORY
                corbel-agent start-hub
+               corbel-agent shutdown [--timeout DURATION] [--back-in DURATION]
                corbel-agent version [-o json]
                corbel-agent help
 
@@ -37,6 +40,9 @@ enum AgentCommand: Sendable, Hashable {
         install         Install this machine from an installer's directory. The installer's ISO does this.
         cidata          Merge a cidata volume into the user data in a data directory. A new host does this.
         start-hub       Start an empty hub that this host's cluster can move to, and print its kubeconfig.
+        shutdown        Shut down the site of this control-plane host in order. A worker shuts down alone.
+          --timeout DURATION    The time after which all hosts are off. (default: 5m)
+          --back-in DURATION    The time after which the hub raises an alert. (default: 24h)
         version         Show the version of this program, and with -o json also its capabilities.
         help, --help    Show this text.
 
@@ -62,6 +68,7 @@ enum AgentCommand: Sendable, Hashable {
         case "start-hub":
             if let word = arguments.first { throw UsageError("start-hub: unexpected argument \"\(word)\"") }
             self = .startHub
+        case "shutdown": self = try Self.parseShutdown(arguments)
         case "install": self = .install(medium: try Self.directory(in: arguments, of: first))
         case "cidata": self = .readCIData(directory: try Self.directory(in: arguments, of: first))
         case "version", "--version":
@@ -87,8 +94,19 @@ enum AgentCommand: Sendable, Hashable {
         return words[0]
     }
 
+    private static func parseShutdown(_ words: [String]) throws(UsageError) -> AgentCommand {
+        var durations = ["--timeout": SiteShutdown.usualTimeout, "--back-in": SiteShutdown.usualAbsence]
+        for (name, text) in try Self.options(Array(durations.keys), in: words, of: "shutdown") {
+            guard let duration = Duration(goNotation: text) else {
+                throw UsageError("shutdown: \(name) must be a duration such as 90s or 12h, not \"\(text)\"")
+            }
+            durations[name] = duration
+        }
+        return .shutdown(timeout: durations["--timeout"] ?? .zero, backIn: durations["--back-in"] ?? .zero)
+    }
+
     private static func parseRun(_ words: [String]) throws(UsageError) -> AgentCommand {
-        let options = try Self.options(["--config", "--log-format"], in: words)
+        let options = try Self.options(["--config", "--log-format"], in: words, of: "run")
         guard let configuration = options["--config"] else { throw UsageError("run: --config FILE is missing") }
         guard let name = options["--log-format"] else { return .run(configuration: configuration) }
         guard let format = LogFormat(rawValue: name) else {
@@ -98,18 +116,20 @@ enum AgentCommand: Sendable, Hashable {
     }
 
     /// Returns the values of options that are written as `--name value` or `--name=value`.
-    private static func options(_ names: [String], in words: [String]) throws(UsageError) -> [String: String] {
+    private static func options(
+        _ names: [String], in words: [String], of command: String
+    ) throws(UsageError) -> [String: String] {
         var values: [String: String] = [:]
         var remaining = words[...]
         while let word = remaining.popFirst() {
             let name = String(word.prefix { $0 != "=" })
-            guard names.contains(name) else { throw UsageError("run: unknown option \"\(word)\"") }
+            guard names.contains(name) else { throw UsageError("\(command): unknown option \"\(word)\"") }
             let value = name == word ? remaining.popFirst() : String(word.dropFirst(name.count + 1))
             guard let value, !value.isEmpty, !value.hasPrefix("--") else {
-                throw UsageError("run: \(name) requires a value")
+                throw UsageError("\(command): \(name) requires a value")
             }
             guard values.updateValue(value, forKey: name) == nil else {
-                throw UsageError("run: \(name) is given twice")
+                throw UsageError("\(command): \(name) is given twice")
             }
         }
         return values

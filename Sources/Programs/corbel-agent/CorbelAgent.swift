@@ -8,6 +8,7 @@ import Glibc
 import HostAgent
 import HostInstaller
 import HostLinux
+import HostStorage
 import Logging
 import Networking
 
@@ -26,6 +27,7 @@ struct CorbelAgent {
             case .startHub:
                 LogFormat.text.bootstrap()
                 print(try await AgentProcess(configuration: "\(FirstBoot.dataDirectory)/agent.json").startHub())
+            case .shutdown(let timeout, let absence): try await shutDown(within: timeout, backIn: absence)
             case .version(isJSON: true): print(AgentRelease.current.json.encodedText)
             case .version: print("corbel-agent \(CorbelVersion.current)")
             case .help: print(AgentCommand.usage, terminator: "")
@@ -56,6 +58,15 @@ struct CorbelAgent {
             Logger(label: "corbel-agent").critical("agent failed", metadata: ["error": "\(error)"])
             exit(1)
         }
+    }
+
+    private static func shutDown(within timeout: Duration, backIn absence: Duration) async throws {
+        let shutdown = try SiteShutdown(timeout: timeout, backIn: absence, now: SystemClock().now)
+        let bootID = try await SystemdPower(commands: SubprocessRunner(), files: LinuxFiles()).bootID()
+        try await StateStore(directory: FirstBoot.dataDirectory, files: LinuxFiles()).request(
+            shutdown, endingBoot: bootID)
+        try await SystemdSupervisor(commands: SubprocessRunner()).start("corbel-agent")
+        print("The shutdown has started. This host is off within \(timeout.goNotation).")
     }
 
     /// Starts no server and needs no configuration, so it also works before systemd runs.

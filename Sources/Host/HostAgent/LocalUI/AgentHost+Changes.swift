@@ -6,6 +6,8 @@ import HostStateMachine
 import HostStorage
 import LocalHubs
 import LocalUI
+import ResourceClient
+import Revisions
 import SiteServices
 
 /// What the local UI changes.
@@ -19,10 +21,10 @@ extension AgentHost {
         case .hold(let hold): try await save(hold)
         case .forbidShells(true): try await effects.files.writeDurably(record.path(of: .shellBan), [], mode: 0o600)
         case .forbidShells(false): try await effects.files.remove(record.path(of: .shellBan))
-        case .reboot(let isForced):
-            if !isForced { try await checkDowntime() }
-            await state.value.link?.announceReboot()
-            state.change { $0.restart = .machine }
+        case .reboot(let isForced, let staysOff):
+            if !isForced, try await submit(staysOff ? .powerOff : .restart) { return }
+            state.change { $0.restart = .machine(staysOff: staysOff) }
+        case .shutDownSite(let shutdown): try await record.request(shutdown, endingBoot: effects.power.bootID())
         case .reset(let isForced):
             if await state.value.link?.report?.isOnTrial == true {
                 throw StatusError(.conflict, "A new OS image is on trial. Wait until it is committed or rolled back.")
@@ -40,12 +42,52 @@ extension AgentHost {
         return try await StandbyHub(configuration, effects: effects, logger: logger).start(for: user)
     }
 
+    func disruptionPlan() async -> [String] {
+        guard (try? await record.hasSettings()) == true else {
+            return ["The host is in no cluster, and goes down at once."]
+        }
+        let lines = (try? await plan())?.lines ?? ["The cluster's API does not respond, so only force takes it down."]
+        return ["The host waits for its turn, and is drained first."] + lines
+    }
+
+    private func plan() async throws -> DisruptionPlan? {
+        guard let owner = await state.value.link?.owner(), let name = await state.value.link?.machine?.clusterName,
+            let cluster = try await owner.client.find(EdgeCluster.self, namespace: owner.namespace, name: name)
+        else { return nil }
+        let members = try await owner.client.list(HostMachine.self, namespace: owner.namespace).map { machine in
+            var host = EdgeHost(name: machine.hostName)
+            host.updateHold = machine.updateHold
+            return host
+        }
+        var site = SiteWorkloads(omittedBecause: "only a control-plane host may read them")
+        if let administrator = try await state.value.access?.unmappedAdministrator() {
+            site = try await WorkloadReporter(site: administrator).report()
+        }
+        return DisruptionPlan(of: configuration.name, in: cluster, members: members, site: site, now: effects.time.now)
+    }
+
+    private func submit(_ reason: DisruptionRequest.Reason) async throws -> Bool {
+        let request = DisruptionRequest(
+            reason, id: effects.random.uuid(), endingBoot: try await effects.power.bootID(),
+            expires: effects.time.now + DisruptionRequest.usualLifetime)
+        do {
+            return try await power.submit(request)
+        } catch {
+            throw Self.refusal("\(error)")
+        }
+    }
+
     private func checkDowntime() async throws {
         do {
-            try await effects.checkDowntime(of: configuration, link: state.value.link)
+            try await power.checkDowntime()
         } catch {
-            throw StatusError(.conflict, "The host has to stay up: \(error). Try again later, or force it.")
+            throw Self.refusal("\(error)")
         }
+        if let blocker = (try? await plan())?.blockers.first { throw Self.refusal(blocker) }
+    }
+
+    private static func refusal(_ cause: String) -> StatusError {
+        StatusError(.conflict, "The host has to stay up: \(cause). Try again later, or force it.")
     }
 
     private func startTrial(of properties: SiteProperties) async throws {

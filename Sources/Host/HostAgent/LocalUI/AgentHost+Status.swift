@@ -49,6 +49,8 @@ extension AgentHost {
         status.pairingCode = known.pairingCode
         status.approvalURL = known.registration?.approvalURL
         status.isHoldPending = !version.isEmpty && machine?.updateHold != host.updateHold
+        status.disruption = machine?.ownDisruption
+        status.isOfControlPlane = machine?.role == .controlPlane
         status.forbidsShells = await (try? effects.files.exists(record.path(of: .shellBan))) == true
         status.logUnits = await logUnits()
         return status

@@ -15,7 +15,10 @@ struct AgentHost: LocalHost {
     /// How long a browser gets to load its next page, before a change that may end its connection.
     static let responseTime = Duration.seconds(2)
 
-    enum Restart: Sendable { case agent, machine }
+    enum Restart: Sendable {
+        case agent
+        case machine(staysOff: Bool)
+    }
 
     /// What the agent has found out so far.
     struct State: Sendable {
@@ -27,6 +30,7 @@ struct AgentHost: LocalHost {
         var registration: RegistrationStatus?
         /// `nil` until the host has registered.
         var link: MachineLink?
+        var access: SiteAccess?
         /// Hands the site over before a reboot; `nil` until the host has registered.
         var power: (any MachinePower)?
         var localUI: [ScreenFact] = []
@@ -52,6 +56,11 @@ struct AgentHost: LocalHost {
             time: effects.time, logger: logger)
     }
 
+    var power: HostPower {
+        var handingOver = effects
+        handingOver.power = state.value.power ?? effects.power
+        return HostPower(configuration: configuration, effects: handingOver, link: state.value.link)
+    }
     var edit: Observed<SiteTrials.Edit?> { trials.edit }
 
     /// Reads the state of the host. Call it before anything else.
@@ -75,9 +84,10 @@ struct AgentHost: LocalHost {
     }
 
     /// Connects the parts of a registered agent, before they run.
-    func attach(_ link: MachineLink, power: any MachinePower) async {
+    func attach(_ link: MachineLink, access: SiteAccess, power: any MachinePower) async {
         state.change { state in
             state.link = link
+            state.access = access
             state.power = power
             state.registration = nil
         }
@@ -112,7 +122,7 @@ struct AgentHost: LocalHost {
         logger.notice("restarting at the request of a user of the local UI")
         switch restart {
         case .agent: try await effects.services.restart("corbel-agent")
-        case .machine: try await (state.value.power ?? effects.power).reboot()
+        case .machine(let staysOff): try await power.goDown(staysOff: staysOff)
         }
     }
 }

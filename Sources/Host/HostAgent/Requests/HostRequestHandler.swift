@@ -1,22 +1,20 @@
 import Components
-import ControlLoop
 import CorbelAPI
-import Datastores
-import Disruption
 import Effects
 import HostStateMachine
 import HostStorage
 import HubConnection
 import HubSync
 import Logging
-import ResourceClient
 import SiteServices
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
-/// restarts, or resets or erases itself.
+/// goes down alone or with its site, or resets or erases itself.
 struct HostRequestHandler: Component {
     /// Each has its own handler: reading the logs from a failing disk may never end, and must not prevent a restart.
-    static let kinds = ["logs", "site-state", "restart", "reset", "erase", "replace-key", unknownKind]
+    static let kinds = [
+        "logs", "site-state", "restart", "power-off", "shutdown", "reset", "erase", "replace-key", unknownKind,
+    ]
     /// Stands for the kinds of later releases. Their users get an error instead of a timeout.
     private static let unknownKind = "unknown"
     private static let tooOld = "its agent \(CorbelVersion.current) is too old for this request"
@@ -47,7 +45,7 @@ struct HostRequestHandler: Component {
         // The hub repeats a request until the response arrives.
         guard let request = Self.request(ofKind: kind, in: hub.session.value), request != handled else { return }
         let attempt = (failures?.request == request ? failures?.count ?? 0 : 0) + 1
-        if try await handle(request, kind, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
+        if try await handle(SessionFormat.Request(json: request)) || attempt == Self.attempts {
             (handled, failures) = (request, nil)
         } else {
             failures = (request, attempt)
@@ -69,10 +67,11 @@ struct HostRequestHandler: Component {
     }
 
     /// Returns `false` if sending the response failed and should be retried.
-    private func handle(_ request: JSONValue, _ kind: String, _ id: String) async throws -> Bool {
-        if kind == "erase" { return try await erase(confirmedFor: request["confirm"]?.stringValue, id: id) }
+    private func handle(_ request: SessionFormat.Request) async throws -> Bool {
+        let id = request.id
+        if kind == "erase" { return try await erase(confirmedFor: request.confirmedHost, id: id) }
         // The hub checks a reset by its kind, so the content of another request must not cause one.
-        guard let text = try await kind == "reset" ? reset(id: id) : response(to: request) else { return true }
+        guard let text = try await kind == "reset" ? reset(id: id) : response(to: request.json) else { return true }
         return try await send(text, to: id)
     }
 
@@ -105,22 +104,23 @@ struct HostRequestHandler: Component {
         }
     }
 
-    /// Returns the response's text; `nil` if the host is rebooting, or has rebooted since the request.
-    func response(to request: JSONValue) async throws -> String? {
+    /// Returns the response's text; `nil` if the host is going down, or has rebooted since the request.
+    func response(to json: JSONValue) async throws -> String? {
+        let request = SessionFormat.Request(json: json)
         if kind == Self.unknownKind { return Self.tooOld }
-        if let replacement = request["replacement"] {
+        if let replacement = request.replacement {
             let record = StateStore(directory: configuration.dataDirectory, files: effects.files)
             return try await record.apply(ImageKeyReplacement(json: replacement))
         }
-        if let seconds = request["sinceSeconds"]?.intValue {
+        if let seconds = request.sinceSeconds {
             let logs = HostLogs(name: configuration.name, report: await machine.report, effects: effects)
             return await logs.text(ofLast: seconds)
         }
-        if request["site"]?.boolValue == true { return await SiteState(effects: effects).text() }
-        guard let boot = request["bootID"]?.stringValue else { return Self.tooOld }
+        if request.wantsSite { return await SiteState(effects: effects).text() }
+        guard let boot = request.bootID else { return Self.tooOld }
         do {
-            if boot == bootID { try await HostFailure.mapping(restart) }
-            return nil
+            guard boot == bootID else { return nil }
+            return try await HostFailure.mapping { try await goDown(for: request) }
         } catch let failure as HostFailure {
             return failure.message
         }
@@ -143,39 +143,23 @@ struct HostRequestHandler: Component {
     }
 
     /// - Throws: ``HostFailure`` if the host has to stay up.
-    private func restart() async throws {
-        guard await machine.report != nil else {
-            throw HostFailure(.unavailable, "its agent is still starting")
+    private func goDown(for request: SessionFormat.Request) async throws -> String? {
+        let now = effects.time.now
+        if kind == "shutdown" {
+            // The time limits count on the site's clock.
+            let given = request.shutdown
+            let shutdown = try SiteShutdown(timeout: given.timeout, backIn: given.returnBy - given.startedAt, now: now)
+            try await StateStore(directory: configuration.dataDirectory, files: effects.files)
+                .request(shutdown, endingBoot: bootID)
+            return ""
         }
-        try await effects.checkDowntime(of: configuration, link: machine)
-        logger.notice("rebooting at a user's request")
-        await machine.announceReboot()
-        try await effects.power.reboot()
-    }
-}
-
-extension HostEffects {
-    /// Checks whether a user may take the host down.
-    ///
-    /// - Throws: ``HostFailure`` if the host has to stay up.
-    func checkDowntime(of configuration: AgentConfiguration, link: MachineLink?) async throws {
-        // Other phases do not block a restart. A prepared task may wait for a halted rollout. A rebooting task may be
-        // stuck on unwritable boot variables, and a few restarts then end its trial. A task that advances after this
-        // check resumes after the restart, as after a power failure.
-        if let task = await link?.report?.task, [.applying, .validating].contains(task.phase) {
-            throw HostFailure(.unavailable, "it is running a task (\(task.message))")
-        }
-        let datastore = try await self.datastore(at: configuration.address)
-        if try await datastore.isMember(),
-            let blocker = try await datastore.downtimeCheck(of: configuration.name).blocker
-        {
-            throw blocker
-        }
-        // Without an API server there is no budget, and a restart may be the remedy.
-        guard let owner = await link?.owner(), let name = await link?.machine?.clusterName,
-            let cluster = try? await owner.client.find(EdgeCluster.self, namespace: owner.namespace, name: name),
-            let wait = PoolBudget.verdict(onRestartOf: configuration.name, in: cluster).wait
-        else { return }
-        throw HostFailure(.unavailable, "\(wait.message); to restart it anyway, first put it into maintenance")
+        let power = HostPower(configuration: configuration, effects: effects, link: machine)
+        let disruption = DisruptionRequest(
+            kind == "power-off" ? .powerOff : .restart, id: request.id, endingBoot: bootID,
+            expires: request.expires ?? now + DisruptionRequest.usualLifetime)
+        if !request.isForced, try await power.submit(disruption) { return nil }
+        logger.notice("going down at a user's request, without a drain")
+        try await power.goDown(staysOff: disruption.reason == .powerOff)
+        return nil
     }
 }

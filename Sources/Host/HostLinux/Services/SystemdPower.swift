@@ -16,21 +16,25 @@ public struct SystemdPower: MachinePower {
         return String(repairing: bytes).filter { !$0.isWhitespace }
     }
 
-    public func reboot() async throws {
-        if try await rebootThroughSystemd() { return }
-        // systemd is not responding, so reboot through SysRq. The disk may hang, so `sync` gets only ten seconds; it
+    public func reboot() async throws { try await end(by: "reboot", sysRq: "b") }
+
+    public func powerOff() async throws { try await end(by: "poweroff", sysRq: "o") }
+
+    private func end(by verb: String, sysRq key: String) async throws {
+        if try await askSystemd(to: verb) { return }
+        // systemd is not responding, so use SysRq. The disk may hang, so `sync` gets only ten seconds; it
         // may have failed, so the last step runs no program.
         _ = try? await commands.run(Command("sh", ["-c", "sync & sleep 10"]))
-        try await files.append("/proc/sysrq-trigger", Array("b".utf8), mode: 0o200)
+        try await files.append("/proc/sysrq-trigger", Array(key.utf8), mode: 0o200)
     }
 
     /// Returns `false` if systemd does not respond, or if systemctl does not run.
     ///
     /// - Throws: `ioError` if it refuses.
-    private func rebootThroughSystemd() async throws -> Bool {
+    private func askSystemd(to verb: String) async throws -> Bool {
         let result: CommandResult
         do {
-            result = try await commands.run(Command("systemctl", ["reboot"], timeout: .seconds(120)))
+            result = try await commands.run(Command("systemctl", [verb], timeout: .seconds(120)))
         } catch is EffectError {
             return false
         }
@@ -39,6 +43,6 @@ public struct SystemdPower: MachinePower {
         if result.isSuccess { return true }
         let reason = String(repairing: result.errorOutput.suffix(300))
         if reason.contains("timed out") { return false }
-        throw EffectError(.ioError, "cannot reboot: \(reason.split(separator: "\n").joined(separator: "; "))")
+        throw EffectError(.ioError, "cannot \(verb): \(reason.split(separator: "\n").joined(separator: "; "))")
     }
 }

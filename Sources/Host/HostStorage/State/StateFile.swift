@@ -30,6 +30,7 @@ public enum StateFile: String, CaseIterable, Sendable {
     case clock = "clock.json"
     case trialBoot = "trial-boot"
     case resetRequest = "reset-requested"
+    case shutdownRequest = "shutdown.json"
     case resetResult = "reset-result.json"
     /// The key that opens the encrypted data without the TPM, and the digest of the last one that a hub has stored.
     case recoveryKey = "recovery-key"
@@ -50,7 +51,7 @@ public enum StateFile: String, CaseIterable, Sendable {
     public var lifetime: Lifetime {
         switch self {
         case .renewalMarker, .datastoreMembers, .nextSettings, .settings: .kubernetes
-        case .journal, .site, .updateHold: .cluster
+        case .journal, .site, .updateHold, .shutdownRequest: .cluster
         case .identity, .snapshots, .archives, .restore, .drill, .local, .snapshotDestination, .snapshotScratch,
             .history, .siteProperties, .recoveryKeyReceipt:
             .hub
@@ -76,5 +77,6 @@ extension SettingsHistory: StoredState { public static var file: StateFile { .se
 extension HostSettings: StoredState { public static var file: StateFile { .nextSettings } }
 extension SiteAddress: StoredState { public static var file: StateFile { .site } }
 extension UpdateHold: StoredState { public static var file: StateFile { .updateHold } }
+extension SiteShutdown: StoredState { public static var file: StateFile { .shutdownRequest } }
 extension SiteRecord: StoredState { public static var file: StateFile { .siteProperties } }
 extension HostHistory: StoredState { public static var file: StateFile { .history } }

@@ -28,7 +28,7 @@ enum HoldPage {
         let (form, status) = (context.form, await context.host.status())
         let lift = status.host.updateHold == nil ? HTML() : form.button("Lift the hold", value: "lift")
         let effects = [
-            "No update takes this host, or another host of its cluster, down. A host that is down already finishes.",
+            "No update, restart or maintenance takes a host of this cluster down. One that is down already finishes.",
             "Downloads, repairs, and updates that change only applications continue.",
             "The hub shows your name, the reason and the expiry. The hold can be lifted only on this host.",
         ]

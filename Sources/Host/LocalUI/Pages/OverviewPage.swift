@@ -5,15 +5,14 @@ import HTML
 import Revisions
 import WebUI
 
-/// The state of the host, and its reboot and reset.
+/// The state of the host, and its reset.
 enum OverviewPage {
     static let section = LocalSection(
         title: "Overview", icon: .host,
         routes: [
             LocalRoute(path: LocalRoute.root, needsAdministrator: false, page: overview),
-            LocalRoute(path: "/host/reboot", page: rebootPage, action: "Reboot", submit: reboot),
             LocalRoute(path: "/host/reset", page: resetPage, action: "Reset", submit: reset),
-        ])
+        ] + PowerPages.routes)
 
     private static func overview(_ context: LocalContext) async throws -> LocalResponse {
         let status = await context.host.status()
@@ -21,11 +20,15 @@ enum OverviewPage {
         let actions = HTML([
             .button("Refresh", link: LocalRoute.root),
             context.administratorButton("Reboot", "/host/reboot", style: .normal),
+            context.administratorButton("Shut down", "/host/power-off", style: .normal),
+            status.isOfControlPlane
+                ? context.administratorButton("Shut down the site", "/host/shutdown", style: .danger) : HTML(),
             context.administratorButton("Reset", "/host/reset", style: .danger),
         ])
         return .page(status.host.name, subtitle: "As of \(context.now.dateAndTime)", actions: actions) {
             if let network { NetworkPages.trial(network, context) }
             HoldPage.notice(status)
+            if let request = status.disruption { HTML.notice(request.summary, .attention) }
             HTML.columns {
                 HTML.card("State") { HTML.lines(status.parts) }
                 HTML.card("Machine") { facts(status.host, uptime: context.server.time.uptime) }
@@ -49,26 +52,6 @@ enum OverviewPage {
         }
     }
 
-    private static func force(_ form: FormState) -> HTML {
-        form.checkbox("force", "Force it", hint: "Even if the host is running a task, or its cluster would go down.")
-    }
-
-    private static func rebootPage(_ context: LocalContext) async throws -> LocalResponse {
-        let effects = ["The pods on this host stop until it is back. They are not moved to other hosts first."]
-        return .page("Reboot this host") {
-            context.form.html(submit: "Reboot", style: .danger, cancel: LocalRoute.root) {
-                HTML.consequences(effects) { force(context.form) }
-            }
-        }
-    }
-
-    private static func reboot(_ context: LocalContext) async throws -> LocalResponse {
-        let isForced = context.form.isChecked("force")
-        try await context.host.perform(.reboot(isForced: isForced))
-        let notice = "The host reboots\(isForced ? " by force" : ""), which takes a few minutes."
-        return .interruption("Rebooting", notice, next: LocalRoute.root)
-    }
-
     private static func resetPage(_ context: LocalContext) async throws -> LocalResponse {
         let (form, name) = (context.form, await context.host.status().host.name)
         let effects = [
@@ -80,7 +63,13 @@ enum OverviewPage {
         ]
         return .page("Reset this host") {
             form.html(submit: "Reset", style: .danger, cancel: LocalRoute.root) {
-                HTML.consequences(effects) { HTML([form.confirmation(of: name), force(form)]) }
+                HTML.consequences(effects) {
+                    HTML([
+                        form.confirmation(of: name),
+                        form.checkbox(
+                            "force", "Force it", hint: "Even if it is running a task, or its cluster would go down."),
+                    ])
+                }
             }
         }
     }

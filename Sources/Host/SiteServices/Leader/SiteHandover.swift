@@ -94,4 +94,6 @@ public struct HandoverPower: MachinePower {
     public func bootID() async throws -> String { try await machine.bootID() }
 
     public func reboot() async throws { try await handover.shutDown { try await machine.reboot() } }
+
+    public func powerOff() async throws { try await handover.shutDown { try await machine.powerOff() } }
 }

@@ -1,3 +1,4 @@
+import APIMachinery
 public import Components
 public import CorbelAPI
 public import Effects
@@ -254,6 +255,45 @@ public actor MachineLink {
         await deliverIfPossible()
     }
 
+    /// Tells the site that the host stays up after all.
+    public func withdrawReboot() {
+        isRebooting = false
+        changeContinuation.yield()
+    }
+
+    /// Stores a user's request to take the host down.
+    ///
+    /// - Throws: `StatusError` if the cluster's API server has not stored it.
+    public func request(_ disruption: DisruptionRequest) async throws {
+        try await patchStatus { $0.requestedDisruption = disruption }
+    }
+
+    /// Stores how far the host is in the shutdown of its site.
+    public func publish(_ shutdown: SiteShutdown) async throws {
+        try await patchStatus { $0.shutdownStatus = shutdown }
+    }
+
+    /// Uses the grant that `granted` has. From then on, the site cannot revoke it.
+    ///
+    /// - Throws: `conflict` if the machine has changed since.
+    public func claim(_ granted: HostMachine) async throws {
+        try await patchStatus { machine in
+            machine.resourceVersion = granted.resourceVersion
+            machine.isRebooting = true
+        }
+        isRebooting = true
+    }
+
+    private func patchStatus(_ change: (inout HostMachine) -> Void) async throws {
+        guard let client, let key = machine?.key else {
+            throw StatusError(.serviceUnavailable, "the host has not reached its cluster's API server")
+        }
+        var patch = HostMachine(json: [:])
+        change(&patch)
+        _ = try await client.patch(
+            key, .merge, patch.json, subresource: .status, WriteOptions(fieldManager: "corbel-agent"))
+    }
+
     /// Delivers accepted reports, one at a time, until it is cancelled. Call it once.
     public func deliverChanges() async { for await _ in changes { await deliverIfPossible() } }
 
@@ -302,7 +342,8 @@ public actor MachineLink {
         writeDatastore(into: &updated)
         updated.apiServer = apiServer
         updated.updateHold = updateHold
-        updated.isRebooting = isRebooting
+        // Without a report, the status still has the ID of the boot that has ended.
+        if report != nil || isRebooting { updated.isRebooting = isRebooting }
         updated.stageFailure = stageFailure
         updated.failingComponents = failingComponents
         updated.reportAgentHealth(failingComponents, now: time.now)

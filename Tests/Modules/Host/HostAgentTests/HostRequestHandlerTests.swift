@@ -106,6 +106,20 @@ struct HostRequestHandlerTests {
         #expect(try await host.power.bootID() == (unreachableMembers > 0 ? "boot-1" : "boot-2"))
     }
 
+    @Test("A member whose cluster is unreachable goes down only by force", arguments: ["restart", "power-off"])
+    func needsForceWithoutSite(kind: String) async throws {
+        let host = try TestHost(files: TestHost.registeredFiles)
+        var report = try Self.report(nil)
+        report.running = HostState.decodeField([
+            "revision": "r1", "osDigest": "sha256:1", "kubernetesVersion": "1.33.6",
+        ])
+        var handler = try await requests(on: host, report)
+        handler.kind = kind
+        #expect(try await handler.response(to: Self.restart)?.contains("only by force") == true)
+        #expect(try await handler.response(to: ["id": "2", "bootID": "boot-1", "force": true]) == nil)
+        #expect(try await host.power.bootID() == (kind == "restart" ? "boot-2" : "boot-0"))
+    }
+
     @Test("A response that does not reach the hub is sent three times")
     func sendsResponseThreeTimes() async throws {
         let host = try TestHost(files: TestHost.registeredFiles) { _ in throw Self.noLink }

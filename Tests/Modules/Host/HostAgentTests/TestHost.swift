@@ -192,6 +192,7 @@ final class ScriptedPower: MachinePower {
     func nextBoot() { boot.withLock { $0 += 1 } }
     func bootID() async throws -> String { "boot-\(boot.withLock { $0 })" }
     func reboot() async throws { nextBoot() }
+    func powerOff() async throws { boot.withLock { $0 = 0 } }
 }
 
 /// A balancer that records its listeners until they are cancelled, and the servers of other connections.

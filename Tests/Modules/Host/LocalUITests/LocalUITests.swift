@@ -10,6 +10,8 @@ import Testing
 @testable import LocalUI
 
 private final class FakeHost: LocalHost {
+    func disruptionPlan() -> [String] { ["Blocked by: nothing"] }
+
     private let performed = Mutex<[LocalChange]>([])
     let passwordID = Mutex("1")
 
