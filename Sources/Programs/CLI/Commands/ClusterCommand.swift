@@ -20,7 +20,7 @@ struct ClusterCommand: ParsableCommand {
         subcommands: [
             Create.self, List.self, AddHost.self, RemoveHost.self, ReplaceHost.self, AddProfile.self,
             RemoveProfile.self, SiteKubeconfig.self, ClusterHistory.self, Check.self,
-            SupportBundleCommand.self, Export.self, RestoreCluster.self, Move.self, RotateCA.self,
+            SupportBundleCommand.self, Export.self, RestoreCluster.self, Move.self, RotateCA.self, Shutdown.self,
             ForceDetachCommand.self, Definition.self,
         ])
 

@@ -3,22 +3,21 @@ import CorbelAPI
 import KubeClient
 import Reports
 import ResourceClient
+import Revisions
 
 extension Host {
     struct Maintain: TerminalCommand {
         static let configuration = CommandConfiguration(
             abstract: "Start or end the maintenance of hosts.",
             discussion: """
-                A host in maintenance joins no cluster, is skipped by updates, and is not replaced by a spare. It is \
-                not drained. An update that has already started on the host finishes there first; the command warns \
-                if that may be the case.
+                The command shows its plan, and waits until the site has drained the hosts. They can then be switched \
+                off. Each waits for its turn, and counts against the disruption budget of its pool.
 
-                Power off only one control-plane host of a cluster at a time: without a majority of them, the \
-                cluster's API does not respond. End the maintenance once the machine is back and its node is Ready: \
-                if it is still off, a spare may replace it at once.
+                A host in maintenance joins no cluster, is skipped by updates, raises no alert, and is neither fenced \
+                nor replaced. End the maintenance once the machine is back: the site then uncordons its node.
 
-                  corbel host maintain host-1 host-2
-                  corbel host maintain host-1 host-2 --end
+                  corbel host maintain host-1
+                  corbel host maintain host-1 --end
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -29,43 +28,43 @@ extension Host {
         @Flag(help: "End the maintenance.")
         var end = false
 
+        @OptionGroup var disruption: DisruptionOptions
+
+        func validate() throws {
+            if end, disruption.dryRun { throw ValidationError("--end has no plan that --dry-run could show") }
+        }
+
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
+                let hosts =
+                    end
+                    ? []
+                    : try await connection.client.find(EdgeHost.self, namespace: connection.namespace, names: names)
+                let plans = try await disruption.showPlans(of: hosts, options.output, connection, context)
+                if disruption.dryRun { return 0 }
+                if !plans.isEmpty { try await disruption.confirm("Drain \(names.joined(separator: ", "))?", context) }
                 let changed = try await ChangedHosts(names, connection) { host in
                     host.isInMaintenance == !end ? nil : EdgeHost.mergePatch { $0.isInMaintenance = !end }
                 }
-                changed.show(end ? "no longer in maintenance" : "in maintenance", options.output, context.terminal)
-                for cluster in Set(changed.hosts.compactMap(\.consumerCluster)).sorted() {
-                    let hosts = changed.hosts.filter { $0.consumerCluster == cluster }
-                    try await warn(about: hosts.map(\.name), in: cluster, connection, context)
+                let drained = disruption.doesNotWait ? [] : plans.filter(\.isDrainSupported).map(\.host)
+                for host in changed.hosts where drained.contains(host.name) {
+                    try await awaitDrain(of: host, connection, context)
                 }
+                changed.show(end ? "no longer in maintenance" : "in maintenance", options.output, context.terminal)
                 return changed.finish(context.terminal)
             }
         }
 
-        /// Warns about updates that may still disrupt `hosts`. The site receives the change with a delay, so an update
-        /// may start on a host after this command has returned.
-        private func warn(
-            about hosts: [String], in name: String, _ connection: Connection, _ context: CommandContext
-        ) async throws {
-            let (client, namespace, progress) = (connection.client, connection.namespace, context.progress)
-            do {
-                let found = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
-                guard let cluster = found else { return }
-                if cluster.isSiteUnreachable {
-                    progress.event("the site of \(name) is unreachable; the change takes effect when it reconnects")
+        private func awaitDrain(of host: EdgeHost, _ connection: Connection, _ context: CommandContext) async throws {
+            try await disruption.follow(host, toHave: "drained \(host.name)", connection, context) {
+                requests, cluster in
+                if cluster.reportedHealth != nil {
+                    context.progress.event("\(host.name) is not drained until the site of \(cluster.name) works again")
+                    return true
                 }
-                guard !end else { return }
-                let updates = try await client.find(
-                    ClusterUpdate.self, namespace: namespace, names: cluster.openUpdates)
-                for update in updates where update.mayBeUnderWay {
-                    progress.event(
-                        "\(update.name) may have started on \(hosts.joined(separator: ", ")); before you power off, "
-                            + "check with `corbel rollout status \(update.name) -n \(namespace) --no-wait`")
-                }
-            } catch let error as StatusError where error.reason == .forbidden {
-                // Not every user who may change hosts may read clusters.
-                progress.event("cannot see whether an update of \(name) is in progress: \(error.message)")
+                guard requests.contains(where: \.keepsHostOut) else { return false }
+                context.progress.event("\(host.name) can be switched off")
+                return true
             }
         }
     }

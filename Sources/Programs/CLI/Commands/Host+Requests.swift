@@ -49,44 +49,4 @@ extension Host {
             }
         }
     }
-
-    struct Restart: TerminalCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Reboot a host, and wait until it is back.",
-            discussion: """
-                The host is not drained: its pods are down until it is back. It rejects the request while it runs \
-                an update or another task, or if the datastore would lose its quorum. Restart control-plane hosts one \
-                at a time, because they do not coordinate these restarts.
-
-                An unreachable host restarts when it reconnects, unless the timeout has passed or it has \
-                rebooted in the meantime. Interrupting the command does not withdraw the request.
-
-                  corbel host restart host-1
-                """)
-
-        @OptionGroup var options: GlobalOptions
-        @OptionGroup var target: HostCommandOptions
-
-        @Flag(name: .customLong("no-wait"), help: "Return immediately instead of waiting until the host is back.")
-        var doesNotWait = false
-
-        func run(in context: CommandContext) async throws -> Int32 {
-            try await context.connected(options) { connection in
-                let client = HostCommandClient(target, connection, context)
-                var host = try await client.host()
-                let bootID = try host.bootToEnd()
-                let request = HostRequest.restart(
-                    endingBoot: bootID, id: context.random.uuid(), expires: context.time.now + client.timeout)
-                try await client.send(request)
-                if !doesNotWait {
-                    host = try await client.wait(for: request, toHave: "restarted") { $0.bootID != bootID }
-                    if host.bootID == bootID, let reason = host.request(.restart)?.response {
-                        throw UserFacingError("\(host.name) rejected the restart: \(reason)")
-                    }
-                }
-                context.report(doesNotWait ? "restart requested" : "restarted", host, options.output)
-                return 0
-            }
-        }
-    }
 }

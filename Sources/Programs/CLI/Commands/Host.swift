@@ -25,7 +25,8 @@ struct Host: ParsableCommand {
               corbel host revoke host-1
             """,
         subcommands: [
-            List.self, ApproveHost.self, Logs.self, Journal.self, Shell.self, Restart.self, Reset.self, Maintain.self,
+            List.self, ApproveHost.self, Logs.self, Journal.self, Shell.self, Restart.self, Shutdown.self, Reset.self,
+            Maintain.self,
             SetSystem.self, Power.self, Install.self, ShowRecoveryKey.self, Erase.self, ReplaceImageKey.self,
             RevokeHost.self,
         ])

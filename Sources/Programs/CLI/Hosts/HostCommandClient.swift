@@ -14,8 +14,12 @@ struct HostCommandClient: Sendable {
     private let context: CommandContext
 
     init(_ options: HostCommandOptions, _ connection: Connection, _ context: CommandContext) {
-        timeout = options.timeout.duration
-        key = EdgeHost.key(namespace: connection.namespace, name: options.name)
+        self.init(host: options.name, timeout: options.timeout.duration, connection, context)
+    }
+
+    init(host: String, timeout: Duration, _ connection: Connection, _ context: CommandContext) {
+        self.timeout = timeout
+        key = EdgeHost.key(namespace: connection.namespace, name: host)
         client = connection.client
         self.context = context
     }

@@ -3,7 +3,7 @@ import HostRegistration
 
 /// The arguments of the commands that send a request to a host.
 struct HostCommandOptions: ParsableArguments, Sendable {
-    private static let timeouts: ClosedRange<Duration> = .seconds(1)...(.seconds(30 * 86_400))
+    static let timeouts: ClosedRange<Duration> = .seconds(1)...(.seconds(30 * 86_400))
 
     @Argument(help: ArgumentHelp("The host.", valueName: "host"), completion: .hosts)
     var name: String

@@ -28,8 +28,8 @@ struct HostMaintenanceTests {
         }
     }
 
-    @Test("The command warns about an update in progress and about an unreachable site")
-    func warnsAboutUpdateAndUnreachableSite() async throws {
+    @Test("The command shows its plan, and returns when the host is drained")
+    func plansAndWaits() async throws {
         try await TestHub.run { hub in
             func report(_ status: JSONValue, on key: ObjectKey) async throws {
                 _ = try await hub.client.patch(
@@ -40,23 +40,16 @@ struct HostMaintenanceTests {
             var host = EdgeHost(namespace: "default", name: "a")
             host.consumerCluster = "site"
             _ = try await hub.client.create(host, by: "test")
-            let update = try await hub.client.create(Samples.update(), by: "test")
             let cluster = EdgeCluster.key(namespace: "default", name: "site")
-            try await report(["openUpdates": [.string(update.name)], "owner": "Site"], on: cluster)
+            try await report(["members": ["a"], "controlPlaneMembers": ["a"], "owner": "Site"], on: cluster)
+            let plan = try await hub.corbel("host", "maintain", "a", "--dry-run")
+            #expect(plan.results.contains("Stops while a is down: the Kubernetes API of site"), "\(plan)")
+            #expect(try await !EdgeHost(hub.client.get(host.key)).isInMaintenance)
 
-            let pending = try await hub.corbel("host", "maintain", "a")
-            #expect(pending.code == 0 && pending.progress.isEmpty, "nobody has approved the update: \(pending)")
-            try await report(["phase": "Progressing"], on: update.key)
-            let running = try await hub.corbel("host", "maintain", "a")
-            #expect(
-                running.code == 0 && running.progress.contains("\(update.name) may have started on a;"), "\(running)")
-            #expect(!running.progress.contains("unreachable"), "\(running)")
-
-            try await report(["health": ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]], on: cluster)
-            let ended = try await hub.corbel("host", "maintain", "a", "--end")
-            #expect(ended.results == "edgehost.corbel.dev/a no longer in maintenance\n", "\(ended)")
-            #expect(ended.progress.contains("the site of site is unreachable"), "\(ended)")
-            #expect(!ended.progress.contains(update.name), "\(ended)")
+            try await report(
+                ["disruptions": [["host": "a", "reason": "Maintenance", "phase": "Granted"]]], on: cluster)
+            let drained = try await hub.corbel("host", "maintain", "a")
+            #expect(drained.code == 0 && drained.progress.contains("a can be switched off"), "\(drained)")
         }
     }
 }
