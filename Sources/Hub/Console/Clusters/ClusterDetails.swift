@@ -58,6 +58,9 @@ struct ClusterDetails: Sendable {
             HTML.button("Download Kubeconfig", link: ConsolePath.cluster(object, page: "kubeconfig"), icon: .download)
         }
         HTML.button("Support Bundle", link: SupportBundlePage.path(of: object))
+        if mayEdit, object.isAtSite, !site.isUnreachable {
+            HTML.button("Shut Down", link: ConsolePath.cluster(object, page: "shutdown"))
+        }
         if mayDelete {
             HTML.button("Delete", link: ConsolePath.cluster(object, page: "delete"), style: .danger, icon: .trash)
         }

@@ -40,6 +40,7 @@ enum ClusterRoutes {
         .form(base + "/restore", page: RestoreForm.page, submit: RestoreForm.submit),
         .page(base + "/restores/:restore", RestorePage.page),
         .action(base + "/restores/:restore/cancel", RestorePage.cancel),
+        .form(base + "/shutdown", page: ShutdownForm.page, submit: ShutdownForm.submit),
         .form(base + "/delete", page: ClusterDeletionForm.page, submit: ClusterDeletionForm.submit),
     ]
 }

@@ -45,6 +45,7 @@ enum FleetFacet: String, CaseIterable {
 
     /// Unlike a cluster's status, its health does not depend on its updates.
     private static func health(of cluster: ClusterRow) -> Group {
+        if cluster.site.isShutDown { return Group("shut-down", "Shut down", .neutral) }
         if cluster.site.isUnreachable { return Group("unreachable", "Unreachable", .neutral) }
         if cluster.status.tone == .danger { return Group("failing", "Needs attention", .danger) }
         if cluster.phase == .deleting { return Group("deleting", "Being deleted", .progress) }

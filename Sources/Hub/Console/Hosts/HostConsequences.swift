@@ -7,41 +7,34 @@ struct HostConsequences {
     private let host: EdgeHost
     /// `nil` if the host is in no cluster, or the user may not read it.
     private let cluster: EdgeCluster?
-    /// The names of the cluster's updates that may have started on the host.
-    private let updates: [String]
     private let now: Timestamp
 
     init(of host: EdgeHost, _ context: PageContext) async throws {
         let cluster = try await context.cluster(of: host)
-        let open = try await context.find(ClusterUpdate.self, in: host.namespace, names: cluster?.openUpdates ?? [])
         self.host = host
         self.cluster = cluster
-        updates = open.filter(\.mayBeUnderWay).map { $0.name }
         now = context.now
     }
 
-    var restart: [String] {
-        var effects = ["The machine reboots. It is not drained: any pods on it are down until it is back."]
-        effects += controlPlane(whileOff: "Restart control-plane hosts one at a time.")
-        effects.append("It refuses while it runs an update or another task, or if the datastore would lose its quorum.")
-        if !host.isTrue(.reachable) {
-            effects.append("The host is unreachable. It restarts if it reconnects within 15 minutes.")
-        }
+    func restart(staysOff: Bool) -> [String] {
+        var effects = host.consumerCluster == nil ? [] : ["The host waits for its turn, and is drained first."]
+        effects.append(
+            staysOff
+                ? "It switches itself off, and counts as in maintenance until a person or its BMC switches it on."
+                : "It reboots, and takes pods again once it is ready.")
+        if !host.isTrue(.reachable) { effects.append("The host is unreachable. The request expires after an hour.") }
         return effects
     }
 
     var maintenance: [String] {
-        var effects = [
-            "The host joins no cluster, updates that include it wait, and no spare replaces it.",
-            "It is neither drained nor switched off.",
-        ]
-        effects += controlPlane(whileOff: "Switch off only one control-plane host at a time.")
-        effects += updates.map { "The update `\($0)` may have started on this host. Check it before you switch off." }
-        return effects + unreachableSite
+        [
+            "The host waits for its turn, and is drained. Its page then says that it can be switched off.",
+            "It joins no cluster, updates wait for it, it raises no alert, and it is neither fenced nor replaced.",
+        ] + unreachableSite
     }
 
     var endOfMaintenance: [String] {
-        var effects = ["Updates reach the host again, and a cluster can use it."]
+        var effects = ["The host takes pods and updates again once it is ready."]
         if !host.isTrue(.reachable) {
             effects.append("The host is unreachable. If its pool has a spare, that may replace it at once.")
         }
@@ -73,13 +66,6 @@ struct HostConsequences {
             effects.append("A machine that still runs comes back and waits for approval. To keep it out, revoke it.")
         }
         return effects
-    }
-
-    private func controlPlane(whileOff advice: String) -> [String] {
-        guard let cluster, cluster.isOfControlPlane(host.name) else { return [] }
-        let count = cluster.controlPlaneMembers.count
-        guard count > 2 else { return ["While it is off, the Kubernetes API of `\(cluster.name)` is unavailable."] }
-        return ["It is one of the \(count) control-plane hosts of `\(cluster.name)`. \(advice)"]
     }
 
     private var unreachableSite: [String] {

@@ -16,6 +16,8 @@ struct HostFrame: Sendable {
     /// Whether the user may read the journal and the state of services directly.
     let mayDiagnose: Bool
     let mayOpenShell: Bool
+    /// The site's requests to take the host down.
+    private let disruptions: [DisruptionRequest]
 
     /// Reads the host of the route's parameters.
     init(_ context: PageContext) async throws {
@@ -25,6 +27,7 @@ struct HostFrame: Sendable {
         self.host = host
         self.mayChange = mayChange
         now = context.now
+        disruptions = try await context.cluster(of: host)?.disruptions.filter { $0.host == host.name } ?? []
         mayDelete = await context.may("delete", EdgeHost.self, in: host.namespace, name: host.name)
         mayFetchLogs = mayChange && mayReadLogs
         mayDiagnose = await context.may("get", EdgeHost.self, in: host.namespace, name: host.name, subresource: "log")
@@ -41,7 +44,9 @@ struct HostFrame: Sendable {
         let subtitle = "Project \(TenantName.shortName(host.namespace))"
         var page = BasicPage(host.name, section: .hosts, subtitle: subtitle, tabs: tabs) {
             outageNotice
-            restartNotice
+            for request in disruptions { notice(of: request) }
+            powerNotice(.restart, "restart")
+            powerNotice(.powerOff, "shutdown")
             resetNotice
             host.holdNotice(now: now)
             content()
@@ -74,6 +79,7 @@ struct HostFrame: Sendable {
     @HTMLBuilder private var actions: HTML {
         if mayChange, host.receivesRequests {
             if host.bootID != nil { HTML.button("Restart", link: path(of: "restart"), icon: .restart) }
+            if host.bootID != nil { HTML.button("Shut down", link: path(of: "shutdown")) }
             HTML.button(host.isInMaintenance ? "End maintenance" : "Start maintenance", link: path(of: "maintenance"))
             if host.consumerCluster == nil, host.bootID != nil {
                 HTML.button("Reset", link: path(of: "reset"), style: .danger)
@@ -84,7 +90,9 @@ struct HostFrame: Sendable {
     }
 
     private var outageNotice: HTML {
-        guard host.hasRegistered || host.bootID != nil, let since = host.outageStart else { return HTML() }
+        guard host.hasRegistered || host.bootID != nil, let since = host.outageStart,
+            !disruptions.contains(where: \.keepsHostOut)
+        else { return HTML() }
         return .notice(
             "The host has been unreachable for \(HumanDuration.text(max(now - since, .zero))). Check its power, its "
                 + "network and its corbel-agent. The information below is from its last report.")
@@ -98,11 +106,19 @@ struct HostFrame: Sendable {
         return .notice("This notice goes away when the host is reset.", .progress, title: "A reset is requested")
     }
 
-    private var restartNotice: HTML {
-        guard let request = host.request(.restart), request.bootID == host.bootID, !request.hasExpired(at: now) else {
-            return HTML()
+    private func notice(of request: DisruptionRequest) -> HTML {
+        guard request.keepsHostOut else {
+            return .notice(request.summary, request.phase == .failed ? .warning : .progress)
         }
-        if let reason = request.response { return .notice(reason, .warning, title: "The host rejected the restart") }
-        return .notice("This notice goes away when the host is back.", .progress, title: "A restart is requested")
+        let state = request.reason == .powerOff ? "shut down. It returns when it is switched on" : "can be switched off"
+        return .notice("The host is drained, and \(state).", .attention)
+    }
+
+    private func powerNotice(_ kind: HostRequest.Kind, _ noun: String) -> HTML {
+        guard let request = host.request(kind), request.bootID == host.bootID, !request.hasExpired(at: now),
+            !disruptions.contains(where: \.endsBoot)
+        else { return HTML() }
+        if let reason = request.response { return .notice(reason, .warning, title: "The host rejected the \(noun)") }
+        return .notice("This notice goes away when the host is back.", .progress, title: "A \(noun) is requested")
     }
 }

@@ -3,29 +3,42 @@ import CorbelAPI
 import Effects
 import HTML
 import HostRegistration
+import Operations
+import Planning
 import Reports
 import ResourceClient
+import Revisions
 import WebUI
 
-/// Restart, reset, maintenance, revocation and deletion. The page of each says what it will cause.
+/// Restart, shutdown, reset, maintenance, revocation and deletion. The page of each says what it will cause.
 enum HostOperations {
-    static func restartPage(_ context: PageContext) async throws -> any Page {
+    static func restartPage(_ context: PageContext, staysOff: Bool) async throws -> any Page {
         let frame = try await HostFrame(context)
-        let effects = try await HostConsequences(of: frame.host, context).restart
-        return confirmation("Restart", effects, frame, context.form) { HTML.hidden("boot", frame.host.bootID ?? "") }
+        let effects = try await HostConsequences(of: frame.host, context).restart(staysOff: staysOff)
+        let plan = try await plan(of: frame.host, context)
+        return confirmation(staysOff ? "Shut down" : "Restart", effects + plan, frame, context.form) {
+            HTML.hidden("boot", frame.host.bootID ?? "")
+            context.form.checkbox("force", "Force it", hint: DisruptionRequest.forceWarning)
+        }
     }
 
-    static func restart(_ context: PageContext) async throws -> Submission {
+    static func restart(_ context: PageContext, staysOff: Bool) async throws -> Submission {
         let host = try await context.read(EdgeHost.self)
         try host.checkReceivesRequests()
         let bootID = try host.bootToEnd()
         // A form that is sent twice must not restart the host twice.
         guard context.form["boot"] == bootID else {
-            throw FormError("The host has restarted since you opened this page. Submit again to restart it once more.")
+            throw FormError(
+                "The host has restarted since you opened this page. Submit again to take it down once more.")
         }
         let request = HostRequest.restart(
-            endingBoot: bootID, id: context.services.random.uuid(), expires: context.now + HostRequest.usualLifetime)
+            endingBoot: bootID, staysOff: staysOff, isForced: context.form.isChecked("force"),
+            id: context.services.random.uuid(), expires: context.now + DisruptionRequest.usualLifetime)
         return submission([.patch(host.key, request.patch)], host, host.requestDelivery + ".")
+    }
+
+    private static func plan(of host: EdgeHost, _ context: PageContext) async throws -> [String] {
+        try await context.client.disruptionPlan(of: host, planning: context.planning, now: context.now)?.lines ?? []
     }
 
     static func resetPage(_ context: PageContext) async throws -> any Page {
@@ -53,7 +66,8 @@ enum HostOperations {
         if frame.host.isInMaintenance {
             return confirmation("End maintenance of", consequences.endOfMaintenance, frame, context.form, .primary) {}
         }
-        return confirmation("Start maintenance of", consequences.maintenance, frame, context.form, .primary) {
+        let effects = try await consequences.maintenance + plan(of: frame.host, context)
+        return confirmation("Start maintenance of", effects, frame, context.form, .primary) {
             HTML.hidden("start", "yes")
         }
     }

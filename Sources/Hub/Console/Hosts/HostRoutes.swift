@@ -29,11 +29,17 @@ enum HostRoutes {
         .form("\(host)/labels", page: HostLabelsForm.page, submit: HostLabelsForm.submit),
         .form("\(host)/system", page: HostSystemForm.page, submit: HostSystemForm.submit),
         .form("\(host)/reset", page: HostOperations.resetPage, submit: HostOperations.reset),
-        .form("\(host)/restart", page: HostOperations.restartPage, submit: HostOperations.restart),
+        power("restart", staysOff: false), power("shutdown", staysOff: true),
         .form("\(host)/maintenance", page: HostOperations.maintenancePage, submit: HostOperations.setMaintenance),
         .form("\(host)/revoke", page: HostOperations.revocationPage, submit: HostOperations.revoke),
         .form("\(host)/delete", page: HostOperations.deletionPage, submit: HostOperations.delete),
     ]
+
+    private static func power(_ page: String, staysOff: Bool) -> Route {
+        .form(
+            "\(host)/\(page)", page: { try await HostOperations.restartPage($0, staysOff: staysOff) },
+            submit: { try await HostOperations.restart($0, staysOff: staysOff) })
+    }
 
     private static let registration: [Route] = [
         .page(ConsolePath.registration, RegistrationPage.page),

@@ -41,7 +41,7 @@ struct ClusterFacts: Sendable {
         let waits = waits.filter { $0.reason != .pendingApproval || desiredUpdate?.isApproved != true }
         let awaitsWindow = if case .outsideWindow = outcome { true } else { false }
         return if site.isUnreachable {
-            DisplayStatus(.neutral, "Unreachable")
+            DisplayStatus(.neutral, site.isShutDown ? "Shut down" : "Unreachable")
         } else if phase == .deleting {
             DisplayStatus(.progress, phaseLabel, detail: waits.first?.message ?? "")
         } else if let restored = waits.first(where: { $0.reason == .restored }) {
