@@ -62,6 +62,8 @@ struct SimulatedMachine: Sendable {
     /// When it went down, and whether its own agent caused that.
     var downSince: Timestamp?
     var wasDisruptedVoluntarily = false
+    /// How long the user who has last asked for a power-off leaves the machine off.
+    var plannedAbsence: Duration?
 
     init(name: String, site: Int, cluster: String, image: SlotContent) {
         self.site = site

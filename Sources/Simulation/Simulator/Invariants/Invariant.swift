@@ -27,7 +27,7 @@ enum Invariants {
         ForceDetachInvariant(), ApprovalInvariant(), WaitExplanationInvariant(), WaitAccuracyInvariant(),
         EvidenceInvariant(), ReachabilityInvariant(), AcknowledgementInvariant(),
         PivotLossInvariant(), JoinInvariant(), CertificateInvariant(), SerialRenewalInvariant(), TaskChurnInvariant(),
-        SchemaInvariant(), FleetRolloutInvariant(),
+        SchemaInvariant(), FleetRolloutInvariant(), HoldInvariant(),
     ]
 
     /// The others take a host's name for one machine, with one disk and one history.

@@ -35,6 +35,7 @@ struct OrderInvariant: Invariant {
     ) -> [String] {
         guard let task = machine.task, let update = stored(machine, at: site, in: world)?.task,
             update.gate == .prepare, update.belongsToUpdate,
+            machine.disruptions.contains(where: { $0.reason == .update && $0.isActive }) || task.belongsToUpdate,
             task.type == .moveDatastoreLeader || task.id == update.id && task.gate == .proceed,
             machine.role == .controlPlane, machine.datastoreMember?.isHealthy != false,
             let planned = world.sites[site].apiServer.snapshot.list(ClusterUpdate.self)

@@ -60,6 +60,7 @@ extension WaitVerifier {
 
     /// Whether the host is in maintenance. A site without its link knows only the last synced state.
     private func isInMaintenance(_ host: Int) -> Bool {
+        if machine(of: host)?.ownDisruption?.keepsHostOut == true { return true }
         let name = world.machines[host].name
         guard server == .hub || isLinked else { return world.clusterAtSite(site)?.hostsInMaintenance[name] != nil }
         return world.hub.get(EdgeHost.self, namespace: SimulatedWorld.namespace, name: name)?.isInMaintenance == true

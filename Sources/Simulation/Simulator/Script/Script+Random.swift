@@ -44,6 +44,8 @@ extension Script {
         for cluster in clusters { drawLostSite(&lostSitesRNG, cluster) }
         var podsRNG = SeededGenerator(seed: seed ^ 0x90D5_0000_0000_0001)
         for cluster in clusters { drawFailingSystemPod(&podsRNG, cluster) }
+        var repairsRNG = SeededGenerator(seed: seed ^ 0xD0E4_0000_0000_0001)
+        for cluster in clusters { drawHostWork(&repairsRNG, clusters.count > 1 ? cluster.name : nil, cluster.hosts) }
         if clusters.count > 1, seed.isMultiple(of: 4) { replaceApprovalsWithRollout() }
         entries.sort { $0.at < $1.at }
     }
@@ -97,6 +99,24 @@ extension Script {
         case ..<0.75: [("reconcile", "two")]
         case ..<0.79: [("agent", "2")]
         default: [("kubernetes", "1.34.1")]
+        }
+    }
+
+    /// Draws restarts, maintenance, power-offs and holds, within a minute of each other and usually during the rollout.
+    private mutating func drawHostWork(_ rng: inout SeededGenerator, _ cluster: String?, _ hosts: [String]) {
+        guard rng.bool(probability: 0.3) else { return }
+        let start = rng.duration(.seconds(200)...(.seconds(1500)))
+        for host in hosts where rng.bool(probability: 0.6) {
+            let delay = start + rng.duration(.zero...(.seconds(60)))
+            let length = rng.duration(.seconds(60)...(.seconds(900)))
+            let actions: [UserAction] = [
+                .restart(host: host), .restart(host: host), .switchOff(host: host, for: length),
+                .maintain(host: host, true), .hold(host: host, for: length),
+            ]
+            guard let action = rng.pick(actions) else { continue }
+            schedule(.action(action, cluster: cluster), in: delay)
+            guard case .maintain = action else { continue }
+            schedule(.action(.maintain(host: host, false), cluster: cluster), in: delay + length)
         }
     }
 

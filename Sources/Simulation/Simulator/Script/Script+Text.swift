@@ -55,6 +55,8 @@ extension Script {
         case .drift(let name, let pods): "drift \(name) by \(pods)"
         case .cordon(let host): "cordon \(host)"
         case .uncordon(let host): "uncordon \(host)"
+        case .restart(let host): "restart \(host)"
+        case .switchOff(let host, let length): "switch-off \(host) for \(text(of: length))"
         case .hold(let host, let length): "hold \(host) for \(text(of: length))"
         }
     }
@@ -232,6 +234,9 @@ extension Script {
         case ("drift", 4, let pods?): return .drift(words[1], pods: pods)
         case ("cordon", 2, nil): return .cordon(host: words[1])
         case ("uncordon", 2, nil): return .uncordon(host: words[1])
+        case ("restart", 2, nil): return .restart(host: words[1])
+        case ("switch-off", 4, nil):
+            return value(after: "for", in: words).flatMap(duration).map { .switchOff(host: words[1], for: $0) }
         case ("hold", 4, nil):
             return value(after: "for", in: words).flatMap(duration).map { .hold(host: words[1], for: $0) }
         default: return nil

@@ -158,7 +158,7 @@ extension SimulatedWorld {
         machines[host].disk.digest(of: machines[host].bootedSlot.other) != nil
     }
 
-    private func etcdDowntimeCheck(of host: Int) -> DatastoreDowntimeCheck {
+    func etcdDowntimeCheck(of host: Int) -> DatastoreDowntimeCheck {
         let etcd = sites[machines[host].site].etcd
         let members = etcd.reserves.contains(host) ? [] : etcd.voters
         return DatastoreDowntimeCheck(

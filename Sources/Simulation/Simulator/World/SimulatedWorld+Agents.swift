@@ -35,7 +35,8 @@ extension SimulatedWorld {
             schedule(
                 .agentPolls(host, agent: agent), in: interval + rng.duration(.zero...(.milliseconds(500))))
             receive(HostMachine(json: found.json), from: server, on: host)
-            return deliver(from: host, to: server)
+            deliver(from: host, to: server)
+            return useGrant(on: host, from: server)
         }
         schedule(.agentPolls(host, agent: agent), in: Self.idleInterval + rng.duration(.zero...(.milliseconds(500))))
         // If no reachable server has the HostMachine, the host has been released.
@@ -84,6 +85,7 @@ extension SimulatedWorld {
         guard machines[host].agent.delivered != delivery else { return }
         var updated = seen
         updated.isProvisioned = true
+        updated.isRebooting = false
         updated.addresses = [MachineAddress(internalIP: Self.address(of: host))]
         // A learner cannot list members, so its host does not know its member ID.
         let knowsMember = machines[host].disk.hasDatastoreMember && !delivery.learners.contains(host)

@@ -88,6 +88,11 @@ extension SimulatedWorld {
     private func podBlocker(at site: Int) -> String? {
         let snapshot = sites[site].apiServer.snapshot
         if let node = snapshot.list(Node.self).first(where: \.isUnschedulable) { return "\(node.name) is cordoned" }
+        if let request = snapshot.list(HostMachine.self).flatMap({ $0.disruptions }).first(where: {
+            $0.phase != .failed
+        }) {
+            return request.summary
+        }
         if let pod = snapshot.list(Pod.self).first(where: { !$0.isReady }) { return "the pod \(pod.name) is not ready" }
         let incomplete = snapshot.list(Deployment.self).first { $0.readyReplicas != $0.replicas }
         return incomplete.map { "\($0.name) lacks pods" }

@@ -60,7 +60,7 @@ extension SimulatedWorld {
                 $0.isInMaintenance = isInMaintenance
             }
         case .add, .remove, .replace, .standBy, .maxUnavailable, .delete, .create: changeTopology(action, at: site)
-        case .run, .budget, .drift, .scale, .cordon, .uncordon, .hold: perform(action, at: site)
+        case .run, .budget, .drift, .scale, .cordon, .uncordon, .hold, .restart, .switchOff: perform(action, at: site)
         }
     }
 

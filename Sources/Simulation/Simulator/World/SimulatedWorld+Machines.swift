@@ -81,13 +81,14 @@ extension SimulatedWorld {
         boot(host)
     }
 
-    mutating func reboot(_ host: Int) {
-        log("\(machines[host].name) reboots")
+    mutating func reboot(_ host: Int, offFor length: Duration? = nil) {
+        log("\(machines[host].name) \(length == nil ? "reboots" : "switches itself off")")
         let successors = releaseLease(of: host)
         observe(.goesDown(host: host))
         goDown(host, isVoluntary: true)
         applyRehearsedPowerLoss(host)
         for successor in successors { elect(successor, .leaseReleased) }
+        if let length { return schedule(.powerOn(host), in: length) }
         if lostWhenDisrupted[host] != host { boot(host) }
     }
 

@@ -30,6 +30,8 @@ extension SimulatedWorld {
         case .cordon(let host): cordon(host, true, at: site)
         case .uncordon(let host): cordon(host, false, at: site)
         case .hold(let host, let length): hold(on: host, for: length, at: site)
+        case .restart(let host): requestDisruption(of: host, offFor: nil)
+        case .switchOff(let host, let length): requestDisruption(of: host, offFor: length)
         default: break
         }
     }

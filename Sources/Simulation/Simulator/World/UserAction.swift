@@ -53,4 +53,8 @@ enum UserAction: Sendable, Hashable {
     case uncordon(host: String)
     /// Hold updates in a host's local UI.
     case hold(host: String, for: Duration)
+    /// Restart a host in its local UI.
+    case restart(host: String)
+    /// Shut a host down there, and switch it on again a while after it has gone off.
+    case switchOff(host: String, for: Duration)
 }
