@@ -69,6 +69,9 @@ extension HostStateMachine {
         guard health.verdict != .healthy else { return }
         if progress.step == .settling { return enforceSettlingDeadline(progress, clock) }
         switch health.verdict {
+        case .hostFailing where isLeavingCluster, .unknown where isLeavingCluster:
+            // What is left of a deleted cluster may look healthy, so that the host seems to be at fault.
+            rollBack(.cluster, .clusterNotHealthy, "the host is leaving its cluster: \(health.text)")
         case .hostFailing(let findings):
             guard isOverLimit || clock.charged >= progress.task.validateTimeout else { return }
             rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
@@ -105,7 +108,8 @@ extension HostStateMachine {
 
     private mutating func enforceSettlingDeadline(_ progress: TaskProgress, _ clock: ValidationClock) {
         let isHealthy = health.verdict?.isHostHealthy ?? false
-        guard clock.elapsed >= progress.task.validateLimit, !isHealthy else { return }
+        let givesUp = isLeavingCluster && health.verdict != nil
+        guard clock.elapsed >= progress.task.validateLimit || givesUp, !isHealthy else { return }
         let message = "\(progress.message); still unhealthy after the rollback: \(health.text)"
         finish(.failed, progress, cause: progress.cause, reason: .unhealthyAfterRevert, message: message)
     }

@@ -181,11 +181,13 @@ struct JoiningTests {
         #expect(world.status?.phase == .done && world.performed.last == "resetHost", "\(world.performed)")
     }
 
-    @Test("A host that is being reset does not wait for its cluster to become healthy")
-    func leavesUnhealthyCluster() {
+    @Test(
+        "A host that is being reset does not wait for its cluster to become healthy",
+        arguments: [CrashWorld.Behaviour.clusterFails, .neverHealthy, .neverKnown])
+    func leavesUnhealthyCluster(health: CrashWorld.Behaviour) {
         for var world in [joining(as: CrashWorld.new), CrashWorld(.good)] {
             world.spec.task?.validateLimit = .seconds(86_400)
-            world.behaviours = [CrashWorld.oldDigest: .clusterFails, CrashWorld.newDigest: .clusterFails]
+            world.behaviours = [CrashWorld.oldDigest: health, CrashWorld.newDigest: health]
             world.boot()
             world.run { $0.status?.phase == .validating }
             var reset = CrashWorld.task(.reset, id: "reset-1")
