@@ -118,8 +118,12 @@ struct ClusterHealth {
     }
 
     private static func shutdown(_ scope: ClusterScope) -> [Finding] {
-        guard let stage = scope.edgeCluster?.shutdown?.stage else { return [] }
-        let message = stage == .starting ? "the site is starting after a shutdown" : "the site is shutting down"
+        guard let shutdown = scope.edgeCluster?.shutdown else { return [] }
+        let message =
+            shutdown.stage == .starting
+            ? "the site is starting after a shutdown"
+            : "the shutdown has reached the stage \(shutdown.stage.rawValue), and ends by "
+                + shutdown.latestStart(of: .starting).rfc3339
         return [Finding(level: .yellow, reason: .siteShutDown, message: message)]
     }
 

@@ -31,7 +31,8 @@ public struct SiteReachability {
             cluster.reportedHealth = report
             return
         }
-        guard isUnreachable else {
+        // The last report of a shutdown comes minutes before the heartbeats are overdue.
+        guard isUnreachable || cluster.shutdown?.stage == .controlPlane else {
             cluster.health = report
             return
         }

@@ -50,9 +50,13 @@ struct HostPower: Sendable {
     }
 
     /// Restarts the machine or switches it off, and tells the site first, so that it does not fence the host.
-    func goDown(staysOff: Bool) async throws {
-        // A forced restart must not wait for an API server that hangs.
-        try await runTogether([{ await link?.announceReboot() }, { try await effects.time.sleep(for: .seconds(5)) }])
+    ///
+    /// - Parameter confirmPowerOff: Tells the hub, which would notice only after minutes that the host is off.
+    func goDown(staysOff: Bool, confirmPowerOff: @escaping @Sendable () async throws -> Void = {}) async throws {
+        // Neither an API server nor a hub that hangs may keep the host up.
+        let timeout: @Sendable () async throws -> Void = { try await effects.time.sleep(for: .seconds(5)) }
+        try await runTogether([{ await link?.announceReboot() }, timeout])
+        if staysOff { try? await runTogether([confirmPowerOff, timeout]) }
         do {
             try await staysOff ? effects.power.powerOff() : effects.power.reboot()
         } catch {

@@ -10,7 +10,7 @@ struct PowerController: Component {
     let power: HostPower
     let link: MachineLink
     let bootID: String
-    /// Tells the hub why the request with an ID has failed.
+    /// Responds to the hub's request with an ID.
     let respond: @Sendable (_ text: String, _ id: String) async throws -> Void
     let logger: Logger
 
@@ -18,15 +18,14 @@ struct PowerController: Component {
 
     func reconcile() async throws {
         guard let request = await link.machine?.ownDisruption, request.bootID == bootID else { return }
-        if request.phase == .failed {
-            // The cluster's status has the failure too, and the request may not have come from the hub.
-            try? await respond(request.message, String(request.requester.trimmingPrefix(DisruptionRequest.userPrefix)))
-        }
+        let id = String(request.requester.trimmingPrefix(DisruptionRequest.userPrefix))
+        // The cluster's status has the failure too, and the request may not have come from the hub.
+        if request.phase == .failed { try? await respond(request.message, id) }
         guard request.phase == .granted else { return }
         try await power.checkDowntime()
         guard let machine = await link.machine, machine.ownDisruption == request else { return }
         try await link.claim(machine)
         logger.notice("going down at a user's request", metadata: ["request": "\(request.summary)"])
-        try await power.goDown(staysOff: request.reason == .powerOff)
+        try await power.goDown(staysOff: request.reason == .powerOff) { try await respond("", id) }
     }
 }

@@ -57,7 +57,8 @@ struct ShutdownController: Component {
             max(start + (shutdown.latestStart(of: stage) - shutdown.startedAt) - time.uptime, .zero)
         }
         try await attempt("set the deadline", within: .seconds(5)) { [limit = remaining(until: .starting)] in
-            _ = try await effects.commands.run(Self.forcedPowerOff(after: limit))
+            let result = try await effects.commands.run(Self.forcedPowerOff(after: limit))
+            guard result.isSuccess else { throw EffectError(.ioError, "systemd-run: \(result.failureReason)") }
         }
         let steps: [(stage: SiteShutdown.Stage, next: SiteShutdown.Stage)] = [
             (.applications, .storage), (.storage, .controlPlane), (.controlPlane, .starting),

@@ -159,7 +159,9 @@ struct HostRequestHandler: Component {
             expires: request.expires ?? now + DisruptionRequest.usualLifetime)
         if !request.isForced, try await power.submit(disruption) { return nil }
         logger.notice("going down at a user's request, without a drain")
-        try await power.goDown(staysOff: disruption.reason == .powerOff)
+        try await power.goDown(staysOff: disruption.reason == .powerOff) {
+            try await hub.respond(with: "", to: request.id)
+        }
         return nil
     }
 }

@@ -58,7 +58,7 @@ struct ClusterDetails: Sendable {
             HTML.button("Download Kubeconfig", link: ConsolePath.cluster(object, page: "kubeconfig"), icon: .download)
         }
         HTML.button("Support Bundle", link: SupportBundlePage.path(of: object))
-        if mayEdit, object.isAtSite, !site.isUnreachable {
+        if mayEdit, object.isAtSite, !site.isUnreachable, object.shutdown == nil {
             HTML.button("Shut Down", link: ConsolePath.cluster(object, page: "shutdown"))
         }
         if mayDelete {

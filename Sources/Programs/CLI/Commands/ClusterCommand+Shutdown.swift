@@ -52,7 +52,7 @@ extension ClusterCommand {
                 let response =
                     try await client.wait(for: request, toHave: "responded").request(.shutdown)?.response ?? ""
                 guard response.isEmpty else { throw UserFacingError("\(host.name) rejected the shutdown: \(response)") }
-                // The hub notices only after some missed heartbeats that a host is off.
+                // If the site's last report gets lost, the hub notices only when the heartbeats are overdue.
                 let waiter = ObjectWaiter(
                     client: connection.client, time: context.time, progress: context.progress,
                     timeout: timeout.duration + .seconds(300), awaited: "shut down")
@@ -63,7 +63,7 @@ extension ClusterCommand {
                     context.progress.event("\(name) is in the stage \(stage.rawValue)")
                     return cluster.isSiteUnreachable ? cluster : nil
                 }
-                context.report("shut down", after, options.output)
+                context.report("is switching off", after, options.output)
                 return 0
             }
         }

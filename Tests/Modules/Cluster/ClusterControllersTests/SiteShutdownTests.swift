@@ -38,6 +38,8 @@ struct SiteShutdownTests {
         #expect(world.edgeCluster.shutdown?.stage == .applications)
         report(.controlPlane, on: Self.hosts, in: &world)
         #expect(world.site.get(HostMachine.self, "edge-w")?.shutdown?.stage == .controlPlane)
+        world.step()
+        #expect(world.edgeCluster.health?.findings.first?.message.hasPrefix("the site was shut down") == true)
         for host in ["a", "b"] { world.boot(host) }
         world.run(rounds: 3)
         #expect(world.edgeCluster.shutdown?.stage == .starting)

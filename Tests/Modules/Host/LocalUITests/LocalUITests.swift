@@ -25,6 +25,8 @@ private final class FakeHost: LocalHost {
     func status() -> LocalStatus {
         var status = LocalStatus(host: EdgeHost(name: "host-1"))
         status.logUnits = ["corbel-agent"]
+        status.host.consumerCluster = "shop"
+        status.isOfControlPlane = true
         return status
     }
 
@@ -115,6 +117,17 @@ private struct FakeHub: LocalHubControl {
         let fields = try await send("/host/sign-in", "user=\(user)&password=right").fields
         let cookie = fields.first { $0.name == "set-cookie" }?.value
         return try #require(cookie)
+    }
+
+    @Test("A host shuts down on request, and its site only if that is confirmed by name")
+    func shutsDown() async throws {
+        let cookie = try await signIn()
+        _ = try await send("/host/power-off", "", as: cookie)
+        for name in ["other", "shop"] {
+            _ = try await send("/host/shutdown", "timeout=2m&back-in=4h&confirmation=\(name)", as: cookie)
+        }
+        let shutdown = try SiteShutdown(timeout: .seconds(120), backIn: .seconds(4 * 3600), now: clock.now)
+        #expect(host.changes == [.reboot(isForced: false, staysOff: true), .shutDownSite(shutdown)])
     }
 
     @Test("Each page needs a session and hides the proxy's password; each change needs the origin and the right")

@@ -80,6 +80,7 @@ public struct SiteShutdown: NestedObject {
         "Applications and virtual machines stop within their grace periods. No pod is moved or deleted.",
         "Then storage stops, then the control plane, and all hosts switch themselves off.",
         "Disruption budgets, holds and maintenance windows do not apply. Fencing is suspended.",
+        "A shutdown cannot be cancelled.",
         "The hub cannot switch the site on. It starts by itself when its hosts are switched on, or get power again.",
     ]
 }
