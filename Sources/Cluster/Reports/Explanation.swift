@@ -29,7 +29,8 @@ public struct Explanation: Sendable {
         name = cluster.name
         let verb = site.isUnreachable ? "were" : "are"
         let hosts = "\(cluster.readyHosts) of \(cluster.desiredHosts) hosts \(verb) ready"
-        summary = "\(cluster.name) is \(cluster.phase.rawValue); \(hosts); health \(status.health.level.rawValue)"
+        let state = site.isShutDown ? "shut down" : cluster.phase.rawValue
+        summary = "\(cluster.name) is \(state); \(hosts); health \(status.health.level.rawValue)"
         self.site = site
         drilled = cluster.restoreDrill == nil ? nil : cluster
         findings = (cluster.lastKnownHealth?.findings ?? []).map { "\($0.level.rawValue): \($0.message)" }

@@ -48,10 +48,12 @@ struct PlanInput: Sendable {
             // The control plane keeps its nodes if its pool is renamed.
             let former = before?.pools.first { $0.role == pool.role && ($0.name == pool.name || $0.role != .worker) }
             guard let former else { return [] }
+            let hasRefuge = cluster.pools.contains { $0.name != pool.name && $0.evictingTaints.isEmpty }
             return pool.evictingTaints.filter { !former.evictingTaints.contains($0) }.map {
                 "the pods of the pool \(pool.name) that do not tolerate "
                     + "\($0.key)\($0.value.isEmpty ? "" : "=\($0.value)")"
                     + ":NoExecute are evicted host by host, within their budgets and the maintenance windows"
+                    + (hasRefuge ? "" : "; no other pool could run them, so they stay down, CoreDNS too")
             }
         }
     }

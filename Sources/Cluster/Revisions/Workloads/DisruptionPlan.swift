@@ -14,6 +14,8 @@ public struct DisruptionPlan: Sendable, Hashable {
     public private(set) var stopping: [String] = []
     public private(set) var blockers: [String] = []
     public private(set) var warnings: [String] = []
+    /// Whether the site has reported its pods. If not, the lists above may lack entries.
+    public let knowsPods: Bool
     /// Whether the agents of the host and of the control plane know requests.
     public private(set) var isDrainSupported = true
 
@@ -22,6 +24,7 @@ public struct DisruptionPlan: Sendable, Hashable {
     ///   - members: Its hosts, with their holds and their agents.
     public init(of host: String, in cluster: EdgeCluster, members: [EdgeHost], site: SiteWorkloads, now: Timestamp) {
         self.host = host
+        knowsPods = site.omission == nil
         if cluster.controlPlaneMembers == [host] { stopping.append("the Kubernetes API of \(cluster.name)") }
         addPods(of: site)
         if cluster.isPaused { blockers.append("reconciliation of \(cluster.name) is paused") }
@@ -30,7 +33,11 @@ public struct DisruptionPlan: Sendable, Hashable {
         for member in members {
             if let hold = member.updateHold, hold.isActive(at: now) { blockers.append(hold.text(on: member.name)) }
         }
-        if cluster.reportedHealth != nil { blockers.append("the site does not report; its link or its API is down") }
+        if let stage = cluster.shutdown?.stage, stage != .starting {
+            blockers.append("the site is shutting down, or is shut down")
+        } else if cluster.reportedHealth != nil {
+            blockers.append("the site does not report; its link or its API is down")
+        }
         let outdated = members.filter { $0.agent?.has(.disruptionRequests) == false }.map(\.name)
             .filter { $0 == host || cluster.controlPlaneMembers.contains($0) }
         isDrainSupported = outdated.isEmpty
@@ -63,16 +70,20 @@ public struct DisruptionPlan: Sendable, Hashable {
 
     /// The plan for people, a line for each point.
     public var lines: [String] {
-        ["Moves to other hosts: \(Self.list(moving))", "Stops while \(host) is down: \(Self.list(stopping))"]
-            + (blockers.isEmpty ? ["nothing"] : blockers).map { "Blocked by: \($0)" }
-            + warnings.map { "Warning: \($0)" }
+        let unknown = knowsPods ? [] : ["unknown pods"]
+        let causes = blockers.isEmpty ? [knowsPods ? "nothing" : "unknown"] : blockers
+        let pods = [
+            "Moves to other hosts: \(Self.list(moving + unknown))",
+            "Stops while \(host) is down: \(Self.list(stopping + unknown))",
+        ]
+        return pods + causes.map { "Blocked by: \($0)" } + warnings.map { "Warning: \($0)" }
     }
 
-    /// `{host, moving, stopping, blockers, warnings}`.
+    /// `{host, moving, stopping, blockers, warnings, podsKnown}`.
     public var json: JSONValue {
         [
             "host": .string(host), "moving": JSONValue(moving), "stopping": JSONValue(stopping),
-            "blockers": JSONValue(blockers), "warnings": JSONValue(warnings),
+            "blockers": JSONValue(blockers), "warnings": JSONValue(warnings), "podsKnown": .bool(knowsPods),
         ]
     }
 }

@@ -18,6 +18,7 @@ struct HostFrame: Sendable {
     let mayOpenShell: Bool
     /// The site's requests to take the host down.
     private let disruptions: [DisruptionRequest]
+    private let isSiteShutDown: Bool
 
     /// Reads the host of the route's parameters.
     init(_ context: PageContext) async throws {
@@ -27,7 +28,9 @@ struct HostFrame: Sendable {
         self.host = host
         self.mayChange = mayChange
         now = context.now
-        disruptions = try await context.cluster(of: host)?.disruptions.filter { $0.host == host.name } ?? []
+        let cluster = try await context.cluster(of: host)
+        isSiteShutDown = cluster?.shutdown.map { $0.stage != .starting } ?? false
+        disruptions = cluster?.disruptions.filter { $0.host == host.name } ?? []
         mayDelete = await context.may("delete", EdgeHost.self, in: host.namespace, name: host.name)
         mayFetchLogs = mayChange && mayReadLogs
         mayDiagnose = await context.may("get", EdgeHost.self, in: host.namespace, name: host.name, subresource: "log")
@@ -90,6 +93,7 @@ struct HostFrame: Sendable {
     }
 
     private var outageNotice: HTML {
+        if isSiteShutDown { return .notice("A user has shut down the host's site.") }
         guard host.hasRegistered || host.bootID != nil, let since = host.outageStart,
             !disruptions.contains(where: \.keepsHostOut)
         else { return HTML() }
@@ -116,7 +120,7 @@ struct HostFrame: Sendable {
 
     private func powerNotice(_ kind: HostRequest.Kind, _ noun: String) -> HTML {
         guard let request = host.request(kind), request.bootID == host.bootID, !request.hasExpired(at: now),
-            !disruptions.contains(where: \.endsBoot)
+            request.response != "", !disruptions.contains(where: \.endsBoot)
         else { return HTML() }
         if let reason = request.response { return .notice(reason, .warning, title: "The host rejected the \(noun)") }
         return .notice("This notice goes away when the host is back.", .progress, title: "A \(noun) is requested")

@@ -13,7 +13,7 @@ extension Host {
                 The command shows its plan, and waits until the site has drained the hosts. They can then be switched \
                 off. Each waits for its turn, and counts against the disruption budget of its pool.
 
-                A host in maintenance joins no cluster, is skipped by updates, raises no alert, and is neither fenced \
+                Updates wait for a host in maintenance. It raises no alert for 30 days, and is neither fenced \
                 nor replaced. End the maintenance once the machine is back: the site then uncordons its node.
 
                   corbel host maintain host-1

@@ -83,25 +83,25 @@ extension Host {
                 return 0
             }
             let showProgress: @Sendable () async throws -> Void = {
-                try await disruption.follow(host, toHave: "\(goal) \(name)", connection, context) { _, _ in false }
+                // Only the wait for the host decides, also on a timeout.
+                try? await disruption.follow(host, toHave: goal, connection, context) { _, _ in false }
+                await Signal().wait()
             }
-            let isOff: @Sendable (EdgeHost) -> Bool = { staysOff && $0.condition(.reachable)?.status == .isFalse }
             let awaitHost: @Sendable () async throws -> Void = {
-                let after = try await client.wait(for: request, toHave: goal) {
-                    $0.bootID != bootID || isOff($0) && $0.condition(.reachable) != host.condition(.reachable)
+                let after = try await client.wait(for: request, toHave: goal) { $0.bootID != bootID }
+                let reason = after.request(request.kind)?.response ?? ""
+                if after.bootID == bootID, !reason.isEmpty {
+                    throw UserFacingError("\(name) rejected the \(noun): \(reason)")
                 }
-                guard after.bootID == bootID, let reason = after.request(request.kind)?.response else { return }
-                throw UserFacingError("\(name) rejected the \(noun): \(reason)")
+                if after.bootID != bootID, staysOff { throw UserFacingError("\(name) has rebooted, and is running") }
             }
             try await runTogether([awaitHost, plan == nil ? nil : showProgress])
-            if plan != nil {
-                try await disruption.follow(host, toHave: "\(goal) \(name)", connection, context) { requests, cluster in
-                    // The only control-plane host may be off before it has reported its grant.
-                    let isDrained = requests.contains(where: \.keepsHostOut) || cluster.controlPlaneMembers == [name]
-                    return staysOff ? isDrained : !requests.contains(where: \.endsBoot)
+            if plan != nil, !staysOff {
+                try await disruption.follow(host, toHave: "uncordoned \(name)", connection, context) { requests, _ in
+                    !requests.contains(where: \.endsBoot)
                 }
             }
-            context.report(goal, try await client.host(), output)
+            context.report(staysOff ? "is switching off" : goal, try await client.host(), output)
             return 0
         }
     }

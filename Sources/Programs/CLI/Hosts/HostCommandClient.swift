@@ -45,10 +45,11 @@ struct HostCommandClient: Sendable {
         orUntil isDone: @escaping @Sendable (EdgeHost) -> Bool = { _ in false }
     ) async throws -> EdgeHost {
         let progress = context.progress
+        let turn = request.bootID == nil ? "" : "; `corbel explain CLUSTER` shows what keeps a member up"
         let timeoutError = UserFacingError(
             "\(key.name) has not \(goal) within \(DurationArgument(timeout))",
             hint: "run `corbel get edgehost \(key.name) -n \(key.namespace) -o wide` to see whether it is reachable, "
-                + "and whether its agent is older than the hub")
+                + "and whether its agent is older than the hub\(turn)")
         let waiter = ObjectWaiter(
             client: client, time: context.time, progress: progress, timeout: timeout, timeoutError: timeoutError)
         return try await waiter.wait(for: key) { object in

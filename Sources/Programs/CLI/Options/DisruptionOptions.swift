@@ -35,9 +35,9 @@ struct DisruptionOptions: ParsableArguments, Sendable {
         of hosts: [EdgeHost], _ output: OutputFormat, _ connection: Connection, _ context: CommandContext
     ) async throws -> [DisruptionPlan] {
         var plans: [DisruptionPlan] = []
-        for host in hosts {
+        for host in hosts where !plans.contains(where: { $0.host == host.name }) {
             let plan = try await connection.client.disruptionPlan(
-                of: host, planning: connection.planning, now: context.time.now)
+                of: host, after: plans.map(\.host), planning: connection.planning, now: context.time.now)
             if let plan { plans.append(plan) }
         }
         let text = plans.map { "Host \($0.host):\n" + $0.lines.map { "    \($0)\n" }.joined() }.joined()

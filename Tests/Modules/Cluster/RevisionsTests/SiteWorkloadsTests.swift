@@ -83,6 +83,17 @@ struct SiteWorkloadsTests {
         #expect(check.findings.allSatisfy { $0.host == "a" && $0.message.contains("shop/till") })
     }
 
+    @Test("The plan of a restart says what moves, what stops, and what blocks it")
+    func plansRestart() {
+        var cluster = EdgeCluster(name: "shop")
+        cluster.memberDetails = ["a", "b"].map { MemberStatus(json: ["name": .string($0), "datastore": "Voter"]) }
+        var neighbour = EdgeHost(name: "b")
+        neighbour.updateHold = UpdateHold(json: ["until": "2030-01-01T00:00:00Z"])
+        let plan = DisruptionPlan(
+            of: "a", in: cluster, members: [neighbour], site: site(Self.cases[1]), now: Timestamp(seconds: 0))
+        #expect(plan.moving.count == 1 && plan.stopping.count == 1 && plan.blockers.count == 2, "\(plan.lines)")
+    }
+
     @Test("The drain of the only replica of CoreDNS has a warning", arguments: [["1"], ["1", "1"]])
     func warnsOfDNS(cores: [String]) {
         let template = site(Case(testDescription: "", cores: cores, findings: []))

@@ -118,6 +118,22 @@ struct HostTests {
         #expect(text.contains("A restart is requested") && text.contains("Waiting for the logs"))
     }
 
+    @Test("The shutdown of a site goes to a control-plane host, once it is confirmed")
+    func requestsShutdown() async throws {
+        let console = try await TestConsole()
+        var host = Samples.host("site-a", of: "site")
+        host.bootID = "boot-1"
+        host.agentCapabilities = AgentRelease.current.capabilities
+        try await console.put(host)
+        try await console.put(
+            Samples.cluster("site", ["owner": "Site", "members": ["site-a"], "controlPlaneMembers": ["site-a"]]))
+        for name in ["other", "site"] {
+            let form = ["timeout": "5m", "back-in": "24h", "confirmation": name]
+            _ = await console.post("/clusters/default/site/shutdown", form)
+            #expect(try await (stored("site-a", in: console).request(.shutdown) != nil) == (name == "site"))
+        }
+    }
+
     @Test("A support bundle asks the cluster's hosts, and can be downloaded before they respond")
     func collectsSupportBundle() async throws {
         let console = try await TestConsole()

@@ -44,6 +44,7 @@ struct HostMaintenanceTests {
             try await report(["members": ["a"], "controlPlaneMembers": ["a"], "owner": "Site"], on: cluster)
             let plan = try await hub.corbel("host", "maintain", "a", "--dry-run")
             #expect(plan.results.contains("Stops while a is down: the Kubernetes API of site"), "\(plan)")
+            #expect(plan.results.contains("Blocked by: unknown"), "no site has reported its pods")
             #expect(try await !EdgeHost(hub.client.get(host.key)).isInMaintenance)
 
             try await report(

@@ -110,6 +110,15 @@ struct PlanTests {
         }
     }
 
+    @Test("A plan announces the evictions of a new taint", arguments: ["NoExecute", "NoSchedule"])
+    func announcesEvictions(effect: String) async throws {
+        try await withCluster { hub, _ in
+            let input = Samples.cluster.replacing("[host-1]", with: "[host-1], taints: [{key: gpu, effect: \(effect)}]")
+            let plan = try await hub.corbel("plan", "-f", "-", input: input)
+            #expect(plan.code == 2 && plan.results.contains("so they stay down") == (effect == "NoExecute"), "\(plan)")
+        }
+    }
+
     @Test("A plan exits with 0 if nothing changes, and otherwise with 2 and the impact, rule and hosts")
     func exitCodeReflectsChanges() async throws {
         try await withCluster { hub, _ in
