@@ -101,6 +101,7 @@ NEEDS.snapshots := s3
 NEEDS.disaster := s3
 NEEDS.terraform := tofu
 NEEDS.fencing := redfish
+NEEDS.fencing-leader := redfish
 $(foreach name,local-ui local-cluster local-operations appliance on-call virtual-machines,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \

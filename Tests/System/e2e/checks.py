@@ -12,10 +12,13 @@ from corbel_dev.lab.host import Host
 from corbel_dev.lab.lab import CORBEL_API, control_plane, pool
 from corbel_dev.lab.network import VIRTUAL_IP
 from corbel_dev.lab.shell import LabError
-from corbel_dev.lab.traffic import fetch
+from corbel_dev.lab.traffic import Traffic, fetch
 
 from . import processes
 from .scenario import Scenario
+
+# Kubernetes takes a silent node and its pods out of service after 50 s, and may have to elect its own leaders first.
+LOST_HOST_OUTAGE = 100
 
 
 def pools(control: Host, workers: list[Host], **fields) -> list[dict]:
@@ -90,6 +93,19 @@ def virtual_ip_holders(hosts: list[Host]) -> list[Host]:
 
 
 # Expectations
+
+
+@contextmanager
+def losing_leader(test: Scenario, hosts: list[Host]):
+    """Yields the site's leader for the block to strike, and checks what that costs the application and the API."""
+    [leader] = virtual_ip_holders(hosts)
+    with Traffic(test.lab.site) as traffic:
+        test.expect("requests reach the web application", lambda: (traffic.succeeded > 0, ""))
+        yield leader
+    seconds = len(traffic.outage)
+    test.check(f"requests fail for at most {LOST_HOST_OUTAGE} s", seconds <= LOST_HOST_OUTAGE, f"{seconds} s")
+    # A lease lasts 15 s, and up to 60 s at an overloaded site.
+    test.check("the virtual IP moves within 70 s", traffic.longest_api_gap <= 70, f"{traffic.longest_api_gap:.0f} s")
 
 
 def check_refused(test: Scenario, what: str, result: subprocess.CompletedProcess, reason: str):

@@ -145,9 +145,13 @@ class Host:
                 if not self.has_power:
                     return
                 self._boot()
-            self._process.wait()
+            status = self._process.wait()
             with self._lock:
                 self._clean_up()
+                # That is how the kernel ends a PID namespace that powers off; see reboot(2).
+                if status == -signal.SIGINT:
+                    self.has_power = False
+                    return
             if self._is_boot_looping():
                 screen = (self.directory / "console.log").read_text(errors="replace")
                 raise LabError("\n".join(["its system ends at once:", *screen.splitlines()[-5:]]))

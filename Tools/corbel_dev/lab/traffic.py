@@ -40,6 +40,8 @@ class Traffic:
     def __init__(self, site: API):
         self.succeeded = 0
         self.failures: list[str] = []
+        #: The seconds of `time.monotonic()` in which a request that has failed was under way.
+        self.outage: set[int] = set()
         #: The longest time between two responses of the API, in seconds, and when it ended.
         self.longest_api_gap = 0.0
         self.longest_api_gap_end = ""
@@ -95,13 +97,18 @@ class Traffic:
     def _request_pages(self):
         nodes = self.nodes
         if not nodes and self.succeeded:
-            self.failures.append(f"{_clock()} no node is Ready and schedulable")
+            self._record_failure("no node is Ready and schedulable", time.monotonic())
         for node, address in nodes.items():
+            start = time.monotonic()
             try:
                 fetch(address)
                 self.succeeded += 1
             except LabError as error:
-                self.failures.append(f"{_clock()} through {node}: {error}")
+                self._record_failure(f"through {node}: {error}", start)
+
+    def _record_failure(self, message: str, start: float):
+        self.failures.append(f"{_clock()} {message}")
+        self.outage.update(range(int(start), int(time.monotonic()) + 1))
 
 
 def _clock() -> str:

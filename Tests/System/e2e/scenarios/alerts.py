@@ -3,10 +3,10 @@
 import json
 
 from corbel_dev.lab.containers import NGINX_IMAGE
-from corbel_dev.lab.lab import CLUSTER
 from corbel_dev.lab.receivers import Receivers
 
 from .. import checks
+from ..alerts import set_health
 from ..scenario import Scenario
 
 USAGE = ["cpu", "memory", "disk"]
@@ -71,11 +71,6 @@ def check_lost_host(test: Scenario, receivers: Receivers, hosts):
     lost.power_on()
     for alert in ["NodeHeartbeat", "Datastore"]:
         expect_delivered(test, receivers, alert, "Resolved")
-
-
-def set_health(test: Scenario, **fields):
-    patch = json.dumps({"spec": {"health": fields}})
-    test.lab.hub.api.kubectl("patch", "edgecluster", CLUSTER, "--type", "merge", "-p", patch)
 
 
 def expect_delivered(test: Scenario, receivers: Receivers, name: str, state: str, cause: str = ""):

@@ -29,16 +29,7 @@ def run(test: Scenario):
             host.power_on() if is_on else host.cut_power()
 
     with Controllers(lab.directory / "bmc", [first.name, spare.name], switch, address=network.HUB_ADDRESS) as bmcs:
-        hub.apply(bmcs.secret())
-        for host in [first, spare]:
-            hub.api.kubectl(
-                "patch",
-                "edgehost",
-                host.name,
-                "--type=merge",
-                "--patch",
-                json.dumps({"spec": {"bmc": bmcs.spec(host.name)}}),
-            )
+        attach(test, bmcs, [first, spare])
         pools = [
             control_plane([control]),
             pool("workers", "worker", [first, second], labels={"pool": "workers"}),
@@ -80,6 +71,13 @@ def run(test: Scenario):
         )
         hub.start()
         test.expect_green()
+
+
+def attach(test: Scenario, bmcs: Controllers, hosts: list):
+    test.lab.hub.apply(bmcs.secret())
+    for host in hosts:
+        patch = json.dumps({"spec": {"bmc": bmcs.spec(host.name)}})
+        test.lab.hub.api.kubectl("patch", "edgehost", host.name, "--type=merge", "--patch", patch)
 
 
 def use_commands(test: Scenario, bmcs: Controllers, member, spare):

@@ -28,6 +28,16 @@ SECONDS = 60 * float(os.environ.get("MINUTES") or 120)
 CALM = 0.25
 # By how much a resource may exceed its earlier peak at the end of that part: a share, and an amount.
 GROWTH = {"memory (MB)": (0.25, 8), "open files": (0.25, 20), "disk (MB)": (0.25, 200)}
+# For how many seconds requests may fail in a round. The time without power counts too, and is at most 90 s.
+BUDGETS = {
+    "kill_agent": 0,
+    "reboot": 0,
+    "cut_uplink": 0,
+    "kill_hub": 0,
+    "partition": checks.LOST_HOST_OUTAGE,
+    "cut_power": checks.LOST_HOST_OUTAGE,
+    "cut_site_power": 90 + 180,
+}
 
 
 def prepare(directory: Path):
@@ -48,11 +58,13 @@ def run(test: Scenario):
     ):
         while usage.progress < 1:
             failures = len(traffic.failures)
-            is_site_untouched = events.run_next(is_calm=usage.progress > 1 - CALM)
+            before = len(traffic.outage)
+            fault = events.run_next(is_calm=usage.progress > 1 - CALM)
             test.expect_green(seconds=PROVISIONING)
             checks.expect_rejoined(test, hosts)
-            if is_site_untouched:
-                test.check("no request has failed", not traffic.failures[failures:], traffic.failures[failures:] or "")
+            seconds = len(traffic.outage) - before
+            seen = f"{seconds} s {' '.join(traffic.failures[failures:][:1])}"
+            test.check(f"{fault} costs at most {BUDGETS[fault]} s of requests", seconds <= BUDGETS[fault], seen)
     for ledger in ledgers:
         test.expect(f"{ledger.title} accepts writes", lambda: (ledger.write(), f"{ledger.acknowledged} in all"))
         test.check(f"{ledger.title} has lost no acknowledged write", not ledger.losses, ledger.losses or "")
@@ -94,8 +106,8 @@ class Events:
         self.agents = itertools.cycle([self.lab.publish_agent(self.lab.directory / "bin/corbel-agent"), None])
         self.pod_limits = itertools.count(120)
 
-    def run_next(self, is_calm: bool) -> bool:
-        """Returns whether the fault has struck only the hub or the link to the hub."""
+    def run_next(self, is_calm: bool) -> str:
+        """Returns the name of the fault."""
         updates = [self.application, self.kubelet, None] + ([] if is_calm else [self.agent, self.os_image])
         faults = [self.partition, self.cut_uplink]
         faults += [] if is_calm else [self.kill_agent, self.reboot, self.cut_power, self.cut_site_power, self.kill_hub]
@@ -111,7 +123,7 @@ class Events:
         fault(host, duration)
         if update:
             self.test.expect_phase(update)
-        return fault in [self.cut_uplink, self.kill_hub]
+        return fault.__name__
 
     def application(self, version: str) -> list[dict]:
         return self.lab.change(version, web={"values": f"greeting: Release {version}"})
@@ -135,10 +147,8 @@ class Events:
         self._on_running(host, "systemctl", "kill", "--signal=KILL", "corbel-agent")
 
     def reboot(self, host: Host, _):
-        """{host} reboots"""
-        boots = len(host.boots)
-        self._on_running(host, "systemd-run", "--quiet", "--on-active=1", "systemctl", "reboot")
-        self.test.expect(f"{host.name} boots again", lambda: (len(host.boots) > boots, ""))
+        """a user restarts {host}"""
+        self.lab.hub.corbel("host", "restart", host.name, timeout=PROVISIONING)
 
     def cut_power(self, host: Host, seconds: float):
         """{host} has no power for {seconds}"""

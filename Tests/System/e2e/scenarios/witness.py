@@ -29,17 +29,25 @@ def run(test: Scenario):
             lab.site.kubectl("create", "configmap", title, "--request-timeout=3s")
             acknowledged.add(title)
 
+    def lose(host):
+        test.say(f"{host.name} loses its power")
+        host.cut_power()
+        count = len(acknowledged)
+        test.expect("the other two accept writes", lambda: (len(acknowledged) > count + 5, ""))
+        host.power_on()
+        test.expect("it is back", lambda: (any(p.program == "etcd" for p in processes.running(host)), ""))
+        etcd.expect_members(test, hosts)
+        if host is not witness:
+            test.expect("its API server too", lambda: (lab.site.get("/version", server=f"{host.address}:6443"), ""))
+
+    checks.expect_spread(test)
     with checks.sampling(write):
+        with checks.losing_leader(test, servers) as leader:
+            lose(leader)
+            checks.expect_rejoined(test, [leader])
         for host in hosts:
-            test.say(f"{host.name} loses its power")
-            host.cut_power()
-            count = len(acknowledged)
-            test.expect("the other two accept writes", lambda: (len(acknowledged) > count + 5, ""))
-            host.power_on()
-            test.expect("it is back", lambda: (any(p.program == "etcd" for p in processes.running(host)), ""))
-            etcd.expect_members(test, hosts)
-            if host is not witness:
-                test.expect("its API server too", lambda: (lab.site.get("/version", server=f"{host.address}:6443"), ""))
+            if host is not leader:
+                lose(host)
     lost = acknowledged - {name(item) for item in lab.site.items("/api/v1/namespaces/default/configmaps")}
     test.check("no acknowledged write is lost", not lost, lost or f"{len(acknowledged)} writes")
     test.expect_green()
