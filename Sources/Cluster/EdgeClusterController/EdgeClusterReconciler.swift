@@ -28,7 +28,7 @@ public struct EdgeClusterReconciler: Reconciler {
             fields.claimedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
             // A report that arrives while the site counts as unreachable has to be marked as outdated, too.
             fields.reportedHealth.path, fields.restoredFrom.path, fields.instances.path, fields.revokedHosts.path,
-            fields.renamedHosts.path,
+            fields.renamedHosts.path, fields.shutdown.path,
         ]
         return .spec { cluster in paths.map { cluster.json[path: $0] } + [.bool(EdgeCluster(cluster).awaitsMembers)] }
     }
