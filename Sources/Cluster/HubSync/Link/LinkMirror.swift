@@ -84,6 +84,8 @@ enum LinkMirror {
     static func observed(by site: EdgeCluster, in hub: EdgeCluster) -> EdgeCluster {
         var merged = hub
         merged.mergeSiteFields(from: site)
+        // The hub shows such a site as shut down already. Its last reports would keep undoing that.
+        if site.shutdown?.stage == .controlPlane, hub.reportedHealth != nil { merged.health = hub.health }
         merged.waits = hub.hubWaits + site.waits.filter { $0.author != EdgeCluster.hubWaitAuthor }
         return merged
     }
