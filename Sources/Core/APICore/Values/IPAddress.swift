@@ -110,6 +110,17 @@ public struct IPAddressRange: Sendable, Hashable, CustomStringConvertible {
         IPAddressRange("\(address)/\(address.bytes.count * 8)").map(overlaps) ?? false
     }
 
+    /// Whether an address is the range's first, which names the network, or its broadcast address. No host can have
+    /// either, except on a point-to-point link (RFC 3021; RFC 4291, 2.6.1).
+    public func reserves(_ address: IPAddress) -> Bool {
+        let length = bytes.count * 8
+        guard prefix < length - 1, let single = IPAddressRange("\(address)/\(length)"), overlaps(single) else {
+            return false
+        }
+        let bits = Set((prefix..<length).map(single.bit))
+        return bits == [0] || (bits == [1] && !isIPv6)
+    }
+
     public func overlaps(_ other: IPAddressRange) -> Bool {
         guard isIPv6 == other.isIPv6 else { return false }
         let common = min(prefix, other.prefix)

@@ -17,6 +17,9 @@ public struct FieldOption: Sendable {
     /// and no member is required or defaulted. Applies to everything within the field.
     static let extensible = schema { $0.extensible }
 
+    /// See ``Schema/unsupportedKeys``.
+    static func refusing(_ keys: [String: String]) -> FieldOption { FieldOption { $0.schema.unsupportedKeys = keys } }
+
     // MARK: Sync direction
 
     static let hubToSite = FieldOption { $0.syncDirection = .hubToSite }
@@ -28,6 +31,14 @@ public struct FieldOption: Sendable {
     static let rolledOut = FieldOption {
         $0.delivery = .rolledOut
         $0.schema.description += " A change is rolled out."
+    }
+
+    /// For a member of an object whose other members are `immediate`. Put it last: it extends the description.
+    static func rolledOut(member: String) -> FieldOption {
+        FieldOption {
+            $0.rolledOutMembers.append(member)
+            $0.schema.description += " A change of `\(member)` is rolled out."
+        }
     }
 
     /// Put it last: it extends the description.
@@ -123,6 +134,9 @@ extension Schema {
     fileprivate var extensible: Schema {
         var schema = mappingMembers { $0.extensible }
         schema.required = []
+        // An API server accepts only keys that are required.
+        if case .map = listType { schema.listType = .atomic }
+        schema.unsupportedKeys = [:]
         schema.defaultValue = nil
         if type == .object, additionalProperties == nil { schema.preservesUnknownFields = true }
         if !allowedValues.isEmpty {

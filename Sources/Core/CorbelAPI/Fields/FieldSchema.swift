@@ -11,6 +11,7 @@ public struct FieldSchema: Sendable {
     var delivery: Delivery?
     /// The leaf fields below this one that are delivered immediately, as paths with dots.
     var immediateLeaves: [String] = []
+    var rolledOutMembers: [String] = []
 
     init(_ path: String, _ schema: Schema, options: [FieldOption]) {
         self.path = path.split(separator: ".").map { String($0) }

@@ -33,6 +33,7 @@ extension JSONView {
         guard let field = fieldSchemas.first(where: { $0.delivery != nil && path.starts(with: $0.path) }) else {
             return nil
         }
+        if field.rolledOutMembers.contains(where: { path.starts(with: field.path + [$0]) }) { return .rolledOut }
         let leaf = path.dropFirst(field.path.count).joined(separator: ".")
         let isCovered = field.delivery == .rolledOut || leaf.isEmpty || field.immediateLeaves.contains(leaf)
         return isCovered ? field.delivery : nil

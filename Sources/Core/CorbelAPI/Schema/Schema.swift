@@ -31,6 +31,9 @@ public struct Schema: Sendable, Hashable {
     public var isAtomicMap = false
     /// Whether fields that the schema does not name are kept.
     public var preservesUnknownFields = false
+    /// The keys of a foreign format that Corbel knows but refuses, each with the reason. Pruning keeps them, so that
+    /// validation refuses them whatever field validation a client requests.
+    public var unsupportedKeys: [String: String] = [:]
     public var allowedValues: [String] = []
     public var pattern: String?
     /// A description of the pattern, for the error message.

@@ -3,7 +3,9 @@ import CorbelAPI
 // Finding values by schema, which pruning, merging and apply share.
 extension Schema {
     /// Returns the schema of an object's field, or `nil` if the schema does not describe it.
-    func child(_ key: String) -> Schema? { properties[key] ?? additionalProperties?.schema }
+    func child(_ key: String) -> Schema? {
+        properties[key] ?? additionalProperties?.schema ?? unsupportedKeys[key].map { .any($0) }
+    }
 
     /// Whether a field that `child` does not describe is kept.
     var keepsUnknownFields: Bool { preservesUnknownFields || type == .any }

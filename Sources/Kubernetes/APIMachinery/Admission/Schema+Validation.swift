@@ -59,6 +59,7 @@ extension Schema {
         let missing = required.lazy.filter { fields[$0] == nil }
         var errors = missing.sorted().map { FieldError.required(path()[$0].description) }
         for (key, value) in fields where errors.count < Self.problemLimit {
+            if let reason = unsupportedKeys[key] { errors.append(.forbidden(path()[key].description, reason)) }
             guard let child = child(key) else { continue }
             errors += child.validate(value, old: old?[key], at: path()[key], patterns)
         }

@@ -24,7 +24,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             .immediate(
                 "machineTemplate.cpus machineTemplate.memoryMiB machineTemplate.diskGiB machineTemplate.image "
                     + "machineTemplate.instanceType machineTemplate.network",
-                because: "a template changes no existing machine"))
+                because: "a template changes no existing machine"),
+            .rolledOut(member: "layers"))
         public let infrastructure = Field<InfrastructureSpec?>(
             "spec.infrastructure", "The provider that creates the machines of the pools with a `machineTemplate`.",
             .immediate(

@@ -38,6 +38,10 @@ public struct HostPool: NestedObject {
             "taints",
             "The taints of the nodes. If unset, control-plane hosts that join a cluster with workers run no workloads.",
             .each(.format { _ in .taint }))
+        public let overrides = Field<[LayerOverride]>(
+            "layers",
+            "Values of the OS layer and the Kubernetes layer that differ in this pool: the OS image, stages, and "
+                + "kubelet's settings.", .keyed(by: "name"), .count(0...2), .omitEmpty, .needs(.poolSettings))
     }
 
     public static let fields = Fields()

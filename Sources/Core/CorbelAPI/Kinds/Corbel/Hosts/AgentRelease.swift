@@ -11,6 +11,13 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     case imageDigests = "ImageDigests"
     /// The agent has its host drained before a restart, and takes part in the shutdown of its site.
     case disruptionRequests = "DisruptionRequests"
+    /// The agent reads the further keys of netplan that MAAS, cloud-init and Ubuntu's installer write.
+    case netplanKeys = "NetplanKeys"
+    /// The agent gives each host the OS image and the values of its pool.
+    case poolSettings = "PoolSettings"
+    /// The agent changes kubelet's arguments, kube-proxy and the names in certificates, resizes volumes, and deletes
+    /// only what a layer has created.
+    case convergence = "Convergence"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

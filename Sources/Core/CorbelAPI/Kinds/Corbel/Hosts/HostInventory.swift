@@ -12,6 +12,8 @@ public struct HostInventory: NestedObject {
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
         public let hardware = Field<HostHardware>("hardware", "The machine and its devices.", .omitEmpty)
+        public let networks = Field<[HostNetwork]>(
+            "networks", "The first 16 interfaces that have an address in a network.", .count(0...HostNetwork.limit))
         public let slotBytes = Field<Int64?>(
             "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
         public let imageRoomBytes = Field<Int64?>(

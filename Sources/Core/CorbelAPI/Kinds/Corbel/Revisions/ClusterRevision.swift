@@ -40,6 +40,8 @@ public struct ClusterRevision: TypedResource, JSONView {
         public let profiles = Field<[RevisionProfile]>(
             "spec.profiles", "The profiles that the revision was built from.")
         public let layers = Field<[RevisionLayer]>("spec.layers", "The layers in installation order.", .required)
+        public let pools = Field<[RevisionPool]>(
+            "spec.pools", "The pools whose values differ from those of the layers.", .omitEmpty, .needs(.poolSettings))
         public let imageDigests = Field<[String: String]?>(
             "spec.imageDigests",
             "The digests of the layers' container images, by their names. Hosts get no other tag from the hub. Absent "
@@ -94,8 +96,17 @@ public struct ClusterRevision: TypedResource, JSONView {
     /// Whether the hosts keep the operating system that they have.
     public var isAgentMode: Bool { self.osImage == AgentMode.systemURI }
 
-    /// The OS images of all architectures.
-    public var systemImages: [String] { isAgentMode ? [] : [self.osImage, self.arm64OSImage].compactMap { $0 } }
+    /// The OS images of all architectures: first the cluster's, then those that only pools have.
+    public var systemImages: [String] {
+        guard !isAgentMode else { return [] }
+        var images = [self.osImage, self.arm64OSImage].compactMap { $0 }
+        for pool in self.pools {
+            for case let image? in [pool.osImage, pool.arm64OSImage] where !images.contains(image) {
+                images.append(image)
+            }
+        }
+        return images
+    }
 
     /// The Kubernetes images of all architectures.
     public var kubernetesImages: [String] { [self.kubernetesImage, self.arm64KubernetesImage].compactMap { $0 } }

@@ -10,6 +10,8 @@ public struct NetworkParameter: Sendable {
     let schema: Schema
     /// The seconds that the kernel allows for a timer of STP.
     private(set) var seconds: ClosedRange<Int>?
+    /// Another spelling of the key that netplan reads.
+    private(set) var alias: String?
 
     private init(
         _ key: String, _ setting: String, _ schema: Schema, unit: String = "", modes: [SiteInterface.BondMode] = []
@@ -31,6 +33,31 @@ public struct NetworkParameter: Sendable {
         var parameter = Self(key, setting, schema, unit: unit)
         parameter.seconds = seconds
         return parameter
+    }
+
+    private func alsoSpelled(_ alias: String) -> Self {
+        var parameter = self
+        parameter.alias = alias
+        return parameter
+    }
+
+    /// The schema for each spelling.
+    var schemas: [(String, Schema)] {
+        guard let alias else { return [(key, schema)] }
+        var other = schema
+        other.description = "Another spelling of `\(key)`."
+        return [(key, schema), (alias, FieldSchema(alias, schema: other, .needs(.netplanKeys)).schema)]
+    }
+
+    /// Returns the parameter's value in either spelling.
+    public func value(in device: NetworkDevice) -> JSONValue? {
+        device.parameters?[key] ?? alias.flatMap { device.parameters?[$0] }
+    }
+
+    /// Whether the kernel reads the parameter in the device's mode.
+    public func hasEffect(on device: NetworkDevice) -> Bool {
+        let mode = device.parameters?["mode"].flatMap(SiteInterface.BondMode.decodeField) ?? .roundRobin
+        return modes.isEmpty || modes.contains(mode)
     }
 
     /// Parses a time, which is in this parameter's unit unless it has one.
@@ -76,7 +103,8 @@ public struct NetworkParameter: Sendable {
             modes: [.activeBackup]),
         Self(
             "gratuitous-arp", "GratuitousARP", .integer("How often a change of the port is announced.", 1...255),
-            modes: [.activeBackup]),
+            modes: [.activeBackup]
+        ).alsoSpelled("gratuitious-arp"),
     ]
 
     static let ofBridges: [Self] = [
@@ -89,6 +117,7 @@ public struct NetworkParameter: Sendable {
             seconds: 2...30),
         time("hello-time", "HelloTimeSec", unit: "s", "The interval of STP's hello packets.", seconds: 1...10),
         time("max-age", "MaxAgeSec", unit: "s", "How long a hello packet is valid.", seconds: 6...40),
-        time("ageing-time", "AgeingTimeSec", unit: "s", "How long the bridge remembers a MAC address."),
+        time("ageing-time", "AgeingTimeSec", unit: "s", "How long the bridge remembers a MAC address.")
+            .alsoSpelled("aging-time"),
     ]
 }

@@ -8,10 +8,33 @@ extension SiteNetwork {
         guard links.count <= Self.deviceLimit else {
             return [FieldError(.tooMany, path, "must have at most \(Self.deviceLimit) devices")]
         }
+        guard json["wifis"]?.objectValue?.isEmpty ?? true else {
+            return [.forbidden("\(path).wifis", UnsupportedNetplan.reason("wireless networks"))]
+        }
         return links.flatMap { link -> [FieldError] in
             let field = "\(path).\(link.kind.rawValue).\(link.id)"
             let own = link.device.problems(at: field) + link.parameterProblems(at: "\(field).parameters")
-            return ValueSyntax.interface.problems(in: link.id, at: field) + own + link.problems(among: links, at: field)
+            let syntax: ValueSyntax = link.device.match == nil ? .interface : .portID
+            return syntax.problems(in: link.id, at: field) + own + link.problems(among: links, at: field)
+        }
+    }
+
+    /// Returns a line for each setting that has no effect. Provisioning tools write such settings, and netplan accepts
+    /// them.
+    public func warnings(at path: String) -> [String] {
+        links.flatMap { link -> [String] in
+            let device = link.device
+            var found = link.kind.parameters.filter { $0.value(in: device) != nil && !$0.hasEffect(on: device) }.map {
+                "parameters.\($0.key): has an effect only in the mode "
+                    + $0.modes.map(\.rawValue).joined(separator: " or ")
+            }
+            for key in ["dhcp4", "dhcp6"] where device.json["\(key)-overrides"] != nil && device.json[key] != true {
+                found.append("\(key)-overrides: has no effect without \(key)")
+            }
+            for key in ["critical", "ignore-carrier"] where device.json[key] == false {
+                found.append("\(key): false has no effect, since a host always keeps its addresses")
+            }
+            return found.map { "\(path).\(link.kind.rawValue).\(link.id).\($0)" }
         }
     }
 }
@@ -25,7 +48,9 @@ extension NetworkLink {
         if let other = others.first(where: { names.contains($0.id) || names.contains($0.device.newName ?? "") }) {
             problems.append(.forbidden(path, "\(other.kind.rawValue).\(other.id) has the same name"))
         }
-        if names.contains("lo") { problems.append(.forbidden(path, "lo is the name of the loopback device")) }
+        if names.contains("lo") {
+            problems.append(.forbidden(path, UnsupportedNetplan.reason("settings of the loopback device")))
+        }
         for (index, address) in device.ipAddresses.enumerated() {
             guard let other = others.first(where: { $0.device.ipAddresses.contains(address) }) else { continue }
             problems.append(
@@ -95,13 +120,11 @@ extension NetworkLink {
     }
 
     fileprivate func parameterProblems(at path: String) -> [FieldError] {
-        let mode = device.parameters?["mode"].flatMap(SiteInterface.BondMode.decodeField) ?? .roundRobin
-        return kind.parameters.compactMap { parameter -> FieldError? in
-            guard let value = device.parameters?[parameter.key] else { return nil }
+        kind.parameters.compactMap { parameter -> FieldError? in
+            guard let value = parameter.value(in: device) else { return nil }
             let field = "\(path).\(parameter.key)"
-            if !parameter.modes.isEmpty, !parameter.modes.contains(mode) {
-                let modes = parameter.modes.map(\.rawValue).joined(separator: " or ")
-                return .forbidden(field, "has no effect in the mode \(mode.rawValue), only in \(modes)")
+            if let alias = parameter.alias, let other = device.parameters?[alias], other != value {
+                return .invalid("\(path).\(alias)", other, "must equal \(parameter.key), which is the same setting")
             }
             if parameter.key == "primary", !device.ports.contains(value.stringValue ?? "") {
                 return .invalid(field, value, "must be one of `interfaces`")
@@ -128,7 +151,7 @@ extension NetworkDevice {
     fileprivate func problems(at path: String) -> [FieldError] {
         var problems = ValueSyntax.prefixedAddress.problems(in: self.addresses, at: "\(path).addresses")
         problems += ValueSyntax.address.problems(in: self.nameservers.addresses, at: "\(path).nameservers.addresses")
-        problems += ValueSyntax.domain.problems(in: self.nameservers.search, at: "\(path).nameservers.search")
+        problems += ValueSyntax.searchDomain.problems(in: self.nameservers.search, at: "\(path).nameservers.search")
         problems += ValueSyntax.macAddress.problems(in: self.macAddress, at: "\(path).macaddress")
         problems += ValueSyntax.interface.problems(in: self.newName, at: "\(path).set-name")
         problems += matchProblems(at: path)
@@ -138,11 +161,9 @@ extension NetworkDevice {
         if let mtu = self.mtu, mtu < 1280, self.dhcp6 || ipAddresses.contains(where: { $0.bytes.count == 16 }) {
             problems.append(.invalid("\(path).mtu", JSONValue(mtu), "must be at least 1280 for IPv6"))
         }
-        if has(\.dhcp4Overrides), !self.dhcp4 {
-            problems.append(.forbidden("\(path).dhcp4-overrides", "has no effect without dhcp4"))
-        }
+        problems += overrideProblems(at: path)
         for (key, text, length) in [("gateway4", self.gateway4, 4), ("gateway6", self.gateway6, 16)] {
-            guard let text, IPAddress(text)?.bytes.count != length || !reaches(text) else { continue }
+            guard let text, IPAddress(text)?.bytes.count != length || !(usesDHCP || reaches(text)) else { continue }
             problems.append(.invalid("\(path).\(key)", .string(text), Self.gatewayRule))
         }
         for (index, route) in self.routes.enumerated() {
@@ -151,12 +172,27 @@ extension NetworkDevice {
         return problems
     }
 
+    private func overrideProblems(at path: String) -> [FieldError] {
+        var problems: [FieldError] = []
+        let choices: [JSONValue] = [true, false, "route"]
+        for (key, overrides) in [("dhcp4-overrides", self.dhcp4Overrides), ("dhcp6-overrides", self.dhcp6Overrides)] {
+            problems += ValueSyntax.domain.problems(in: overrides.hostname, at: "\(path).\(key).hostname")
+            guard let value = overrides.usesDomains, !choices.contains(value) else { continue }
+            problems.append(.invalid("\(path).\(key).use-domains", value, "must be true, false or route"))
+        }
+        if self.dhcp4, self.dhcp6, has(\.dhcp6Overrides), self.dhcp4Overrides != self.dhcp6Overrides {
+            problems.append(.invalid("\(path).dhcp6-overrides", self.dhcp6Overrides.json, "must equal dhcp4-overrides"))
+        }
+        return problems
+    }
+
     static let gatewayRule = "must be another IP address in the range of one of `addresses`"
 
-    /// Whether a gateway is in the range of one of the static addresses.
+    /// Whether a gateway is in the range of one of the static addresses, or of a route without a gateway.
     func reaches(_ text: String) -> Bool {
         guard let gateway = IPAddress(text), !ipAddresses.contains(gateway) else { return false }
-        return (self.addresses + ["fe80::/10"]).contains { IPAddressRange($0)?.contains(gateway) ?? false }
+        let onLink = self.addresses + ["fe80::/10"] + self.routes.filter { $0.gateway == nil }.map { $0.to }
+        return onLink.contains { IPAddressRange($0)?.contains(gateway) ?? (IPAddress($0) == gateway) }
     }
 
     private func matchProblems(at path: String) -> [FieldError] {
@@ -169,7 +205,8 @@ extension NetworkDevice {
             problems.append(.required("\(path).match", "set macaddress, path, name or driver"))
         }
         if self.newName != nil, match.macAddress == nil && match.path == nil || match.name != nil {
-            problems.append(.forbidden("\(path).set-name", "needs match.macaddress or match.path, and no match.name"))
+            let reason = UnsupportedNetplan.reason("renaming by name or driver")
+            problems.append(.forbidden("\(path).set-name", "\(reason); use match.macaddress or match.path instead"))
         }
         return problems
     }
@@ -181,8 +218,12 @@ extension NetworkDevice {
         guard problems.isEmpty else { return problems }
         let given: [String] = [route.to, route.via, route.from].compactMap(\.self).filter { $0 != "default" }
         if Set(given.map { $0.contains(":") }).count > 1 { return [.forbidden(path, "must not mix IPv4 and IPv6")] }
-        guard let via = route.via else {
-            return route.to == "default" ? [.required("\(path).via", "a default route needs a gateway")] : []
+        guard let via = route.gateway else {
+            return route.to == "default" && route.via == nil
+                ? [.required("\(path).via", "a default route needs a gateway")] : []
+        }
+        if let scope = route.scope, scope != .global, !via.contains(":") {
+            return [.invalid("\(path).scope", .string(scope.rawValue), "must be global for a route with a gateway")]
         }
         if route.isOnLink || usesDHCP || reaches(via) { return [] }
         return [.invalid("\(path).via", .string(via), "\(Self.gatewayRule), unless on-link is set")]

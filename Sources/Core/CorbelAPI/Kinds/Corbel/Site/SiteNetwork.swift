@@ -5,6 +5,8 @@ public struct SiteNetwork: NestedObject {
         private let version = FieldSchema("version", schema: .integer("The version of netplan's schema.", 2...2))
         private let renderer = FieldSchema(
             "renderer", schema: .string("The program that configures the network.", oneOf: ["networkd"]))
+        private let wifis = FieldSchema(
+            "wifis", schema: .anyObject("Must be empty, as Ubuntu's installer writes it."), .needs(.netplanKeys))
         public let ethernets = Field<[String: NetworkDevice]>(
             "ethernets", "Physical ports, by their names, or by any IDs if they have a `match`.",
             NetworkLink.Kind.ethernet.schema)
@@ -64,9 +66,13 @@ public struct NetworkLink: Sendable, Hashable {
                     for key in Self.allCases.flatMap(\.ownKeys) where !ownKeys.contains(key) {
                         field.schema.properties[key] = nil
                     }
+                    field.schema.unsupportedKeys =
+                        self == .ethernet ? UnsupportedNetplan.port : UnsupportedNetplan.device
                     guard let description = field.schema.properties["parameters"]?.description else { return }
-                    let schemas = Dictionary(parameters.map { ($0.key, $0.schema) }) { $1 }
+                    let schemas = Dictionary(parameters.flatMap(\.schemas)) { $1 }
                     field.schema.properties["parameters"] = .object(description, schemas)
+                    field.schema.properties["parameters"]?.unsupportedKeys =
+                        self == .bond ? UnsupportedNetplan.bond : UnsupportedNetplan.bridge
                 })
         }
     }
@@ -90,8 +96,20 @@ public struct NetworkDevice: NestedObject {
         public let dhcp4 = Field<Bool>("dhcp4", "Whether to use DHCP for IPv4.")
         public let dhcp6 = Field<Bool>("dhcp6", "Whether to use DHCP for IPv6.")
         public let dhcp4Overrides = Field<DHCPOverrides>("dhcp4-overrides", "What to take from the DHCP server.")
+        public let dhcp6Overrides = Field<DHCPOverrides>(
+            "dhcp6-overrides", "The same for IPv6. With `dhcp4`, both must be equal.", .needs(.netplanKeys))
+        public let isCritical = Field<Bool?>(
+            "critical", "Whether addresses outlast systemd-networkd and their leases. They always do.",
+            .needs(.netplanKeys))
+        public let ignoresCarrier = Field<Bool?>(
+            "ignore-carrier", "Whether to configure a port that has no link. One without DHCP always is.",
+            .needs(.netplanKeys))
+        private let renderer = FieldSchema(
+            "renderer", schema: .string("The program that configures the device.", oneOf: ["networkd"]),
+            .needs(.netplanKeys))
         public let acceptsAdvertisements = Field<Bool?>(
-            "accept-ra", "Whether to accept IPv6 router advertisements. By default, only a device with DHCP does.")
+            "accept-ra",
+            "Whether to accept router advertisements. By default, a device with an IPv6 link-local address does.")
         public let dhcpIdentifier = Field<DHCPIdentifier?>(
             "dhcp-identifier", "By what a DHCP server knows the host. Unlike in netplan, the default is mac.")
         public let linkLocal = Field<[Family]?>(
@@ -99,7 +117,8 @@ public struct NetworkDevice: NestedObject {
             .count(0...2))
         public let addresses = Field<[String]>(
             "addresses", "Static addresses with their prefix lengths, such as 192.0.2.11/24.", .count(0...8))
-        public let routes = Field<[Route]>("routes", "Static routes.", .count(0...32))
+        public let routes = Field<[Route]>(
+            "routes", "Static routes.", .count(0...32), .each(.refusing(UnsupportedNetplan.route)))
         public let gateway4 = Field<String?>("gateway4", "The older way to write a default route for IPv4.")
         public let gateway6 = Field<String?>("gateway6", "The older way to write a default route for IPv6.")
         public let nameservers = Field<Nameservers>("nameservers", "The DNS settings of this device.")
@@ -131,6 +150,11 @@ public struct NetworkDevice: NestedObject {
         case ipv4, ipv6
     }
 
+    /// The scope of a route.
+    public enum Scope: String, CaseIterable, FieldValue {
+        case global, link, host
+    }
+
     public struct Match: NestedObject {
         public final class Fields: Sendable {
             public let macAddress = Field<String?>("macaddress", "The port's permanent MAC address.")
@@ -151,12 +175,18 @@ public struct NetworkDevice: NestedObject {
             public let via = Field<String?>("via", "The gateway. Without one, the range is on the link.")
             public let from = Field<String?>("from", "The source address of the host's own packets.")
             public let metric = Field<Int?>("metric", "Of two routes to one range, that with the lower metric counts.")
+            public let scope = Field<Scope?>(
+                "scope", "How far away the range is. By default global with `via`, and else link.", .needs(.netplanKeys)
+            )
             public let isOnLink = Field<Bool>("on-link", "Whether the gateway is on the link, whatever its address.")
         }
 
         public static let fields = Fields()
         public var json: JSONValue
         public init(json: JSONValue) { self.json = json }
+
+        /// `via`, unless it is the unspecified address, which cloud-init writes for a range on the link.
+        public var gateway: String? { self.via == "0.0.0.0" || self.via == "::" ? nil : self.via }
 
         public var isDefault: Bool { self.to == "default" || self.to.hasSuffix("/0") }
     }
@@ -175,10 +205,19 @@ public struct NetworkDevice: NestedObject {
 
     public struct DHCPOverrides: NestedObject {
         public final class Fields: Sendable {
-            public let usesDNS = Field<Bool?>(
-                "use-dns", "Whether to use its DNS servers. By default, only a device without `nameservers` does.")
+            public let usesDNS = Field<Bool?>("use-dns", "Whether to use its DNS servers, besides `nameservers`.")
             public let usesRoutes = Field<Bool?>("use-routes", "Whether to use its gateway and its routes.")
-            public let routeMetric = Field<Int?>("route-metric", "The metric of those routes.")
+            public let routeMetric = Field<Int?>("route-metric", "The metric of those routes; by default 100.")
+            public let usesMTU = Field<Bool?>("use-mtu", "Whether to use its MTU.", .needs(.netplanKeys))
+            public let usesNTP = Field<Bool?>("use-ntp", "Whether to use its time servers.", .needs(.netplanKeys))
+            public let usesDomains = Field<JSONValue?>(
+                "use-domains", "Whether to search its domain: true, false (the default) or route.",
+                .format { .any($0) }, .needs(.netplanKeys))
+            public let usesHostname = Field<Bool?>(
+                "use-hostname", "Whether a host without a name takes one from it.", .needs(.netplanKeys))
+            public let sendsHostname = Field<Bool?>(
+                "send-hostname", "Whether to tell it the host's name.", .needs(.netplanKeys))
+            public let hostname = Field<String?>("hostname", "The name to tell it instead.", .needs(.netplanKeys))
         }
 
         public static let fields = Fields()

@@ -18,7 +18,8 @@ public struct SiteProperties: NestedObject {
             .keyed(by: "name"), .count(0...32))
         public let network = Field<SiteNetwork>(
             "network",
-            "Ports, bonds, VLANs, bridges and routes, in the schema of netplan. Ports that are not listed use DHCP.")
+            "Ports, bonds, VLANs, bridges and routes, in the schema of netplan. Ports that are not listed use DHCP.",
+            .refusing(UnsupportedNetplan.network))
         public let nodeAddresses = Field<[String]>(
             "nodeAddresses",
             "Chooses the node's address among those of the host, as an address or a range. A second entry chooses that "

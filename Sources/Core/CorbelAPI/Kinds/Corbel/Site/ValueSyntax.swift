@@ -9,11 +9,7 @@ struct ValueSyntax: Sendable {
         guard let range = IPAddressRange(text), let address = IPAddress(String(text.prefix { $0 != "/" })),
             !isAmong(["127.0.0.0/8", "224.0.0.0/4", "::1/128", "ff00::/8"], text)
         else { return false }
-        guard !range.isIPv6, range.prefix < 31 else { return true }
-        // The first address names the network, and the last one is for broadcasts.
-        let mask = UInt32.max >> range.prefix
-        let number = address.bytes.reduce(UInt32(0)) { $0 << 8 | UInt32($1) } & mask
-        return number != 0 && number != mask
+        return range.isIPv6 || !range.reserves(address)
     }
     static let nodeAddress = ValueSyntax(meaning: "a routable IP address or a range, such as 192.0.2.0/24") {
         ValueSyntax.addressOrRange.isValid($0)
@@ -21,6 +17,14 @@ struct ValueSyntax: Sendable {
     }
     static let domain = ValueSyntax(meaning: "a DNS name, such as example.com") {
         $0.utf8.count <= 253 && $0.wholeMatch(of: /[-A-Za-z0-9_]+(\.[-A-Za-z0-9_]+)*/) != nil
+    }
+    /// With `~`, a domain only chooses the DNS servers for its names.
+    static let searchDomain = ValueSyntax(meaning: "a DNS name, such as example.com or ~example.com") { text in
+        let name = text.dropFirst(text.hasPrefix("~") ? 1 : 0)
+        return name == "." || ValueSyntax.domain.isValid(String(name.dropLast(name.hasSuffix(".") ? 1 : 0)))
+    }
+    static let portID = ValueSyntax(meaning: "up to 64 letters, digits, '.', '_' and '-'") {
+        $0.wholeMatch(of: /[A-Za-z0-9][-A-Za-z0-9._]{0,63}/) != nil
     }
     static let server = ValueSyntax(meaning: "a DNS name or an IP address") {
         ValueSyntax.domain.isValid($0) || ValueSyntax.address.isValid($0)

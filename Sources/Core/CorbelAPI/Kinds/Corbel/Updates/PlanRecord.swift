@@ -10,7 +10,8 @@ public struct PlanRecord: NestedObject {
         public let layers = Field<[Layer]>("layers", "The layers that change.")
         public let variables = Field<[Variable]>("variables", "The variables that change.")
         public let settings = Field<[Change]>(
-            "settings", "The changes of site properties, SSH keys, user data and the backup policy.", .omitEmpty)
+            "settings", "The changes of pools' values, site properties, SSH keys, user data and the backup policy.",
+            .omitEmpty)
         public let hosts = Field<[Host]>("hosts", "The hosts in the order of the rollout.")
         public let warnings = Field<[Finding]>("warnings", "What users should know before they approve the update.")
         public let highlights = Field<[String]>(

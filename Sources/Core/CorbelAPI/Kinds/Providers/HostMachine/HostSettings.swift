@@ -8,6 +8,7 @@ public struct HostSettings: NestedObject {
         public let host = Field<String>("host", "The name of the host.")
         public let mode = Field<HostConfig.Mode?>("mode", "Whether the host initializes the cluster or joins it.")
         public let role = Field<HostPool.Role?>("role", "The role of the host.")
+        public let pool = Field<String?>("pool", "The pool of a worker.")
         public let isWitness = Field<Bool>("witness", "Whether it runs only a member of etcd.", .omitEmpty)
         public let labels = Field<[String: String]>("labels", "The labels that the node registers with.")
         public let taints = Field<[JSONValue]?>("taints", "Its taints; if unset, those of the distribution.")
@@ -62,13 +63,17 @@ public struct HostSettings: NestedObject {
     public func updated(to revision: ClusterRevision, of host: String, secret: Secret?) -> HostSettings? {
         let given = revision.settings
         guard given.secretKeys(of: host).allSatisfy({ secret?.encodedData[$0] != nil }) else { return nil }
+        let id: PoolID? = self.role == .controlPlane ? .controlPlane : self.pool.map { .workers($0) }
+        // The Secret of a worker that joined under an earlier release may not name its pool yet.
+        guard id != nil || revision.pools.isEmpty else { return nil }
+        let own = revision.forPool(id)
         var settings = self
         settings.revision = revision.name
         // The raw value, because the agent has to refuse a distribution that it does not know.
         settings.distribution = revision.json[path: ClusterRevision.fields.distribution.path]?.stringValue ?? ""
         settings.kubernetesVersion = revision.kubernetesVersion
-        settings.values = revision.kubernetesValues
-        settings.osValues = revision.osValues
+        settings.values = own.kubernetesValues
+        settings.osValues = own.osValues
         settings.userData = given.userData.flatMap { secret?.document($0.key) }
         settings.sshAuthorizedKeys = given.sshAuthorizedKeys
         settings.site = given.site.completed(withCredentialsFrom: secret) ?? SiteProperties()
