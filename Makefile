@@ -146,7 +146,7 @@ browser-test: docs install-scenarios install-browser debug-programs ## the same,
 vm-test: install-machines debug-programs ## hosts as virtual machines: installs, upgrades, faults and power cuts
 	$(AS_ROOT) $(PYTEST) --verbose Tests/System/machines -k '$(ONLY)'
 
-conformance: install-conformance debug-corbel ## stock clients against the hub, and a comparison with kube-apiserver
+conformance: install-conformance debug-programs ## stock clients against the hub, and a comparison with kube-apiserver
 	PROMTOOL=$(PROGRAMS)/prometheus/usr/bin/promtool GLEWLWYD=$(PROGRAMS)/glewlwyd \
 	    $(PYTEST) Tests/System/conformance -k '$(ONLY)'
 
@@ -200,8 +200,11 @@ corpus: directory-PACKS install-corpus debug-corbel ## compares the Palette pack
 stack: directory-PACKS install-corpus debug-corbel ## the same for examples/, with their charts in PACKS=DIR
 	$(PYTEST) --capture=no Tests/System/corpus/test_stack.py
 
-cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-corpus debug-corbel ## loads those of CANVOS=DIR and KAIROS_DOCS=DIR
+cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-corpus debug-corbel ## loads those of CANVOS=DIR and KAIROS_DOCS=DIR; also PALETTE_DOCS, YIP
 	$(PYTEST) --capture=no Tests/System/corpus/test_cloud_configs.py
+
+bmcs: directory-BMCS debug-tests ## the Redfish client against the recorded BMCs in BMCS=DIR
+	CORBEL_BMCS='$(BMCS)' $(SWIFT_TESTS) --filter RedfishTests
 
 ##@ The simulator
 

@@ -1,8 +1,9 @@
 public import CorbelAPI
 public import Effects
 
-/// A client of a server's management controller (DMTF Redfish, DSP0266).
+/// A client of a server's BMC (DMTF Redfish, DSP0266).
 ///
+/// It uses the actions and values that the BMC advertises.
 /// Its methods throw a `StatusError` whose message says what to correct.
 public struct Redfish: Sendable {
     /// What the server starts from at its next boot.
@@ -14,14 +15,14 @@ public struct Redfish: Sendable {
 
     private static let switchTimeout = Duration.seconds(120)
 
-    private let url: ServerURL
-    private let authorization: String
-    private let http: any HTTPClient
-    private let time: any TimeSource
+    let url: ServerURL
+    let authorization: String
+    let http: any HTTPClient
+    let time: any TimeSource
 
     /// - Parameters:
     ///   - credentials: The Secret that `bmc` names; `nil` if it does not exist.
-    ///   - makeClient: Returns a client that connects directly, since the controller is at the site.
+    ///   - makeClient: Returns a client that connects directly, since the BMC is at the site.
     public init(
         _ bmc: ManagementController, credentials: Secret?, time: any TimeSource,
         makeClient: (ClientIdentity) throws -> any HTTPClient
@@ -47,128 +48,155 @@ public struct Redfish: Sendable {
     }
 
     /// Returns `On`, `Off`, or a state in between such as `PoweringOn`.
-    public func powerState() async throws -> String { Self.powerState(of: try await system().body) }
+    public func powerState() async throws -> String { try await system().powerState }
 
-    /// Switches the server on or off, and returns once the controller reports that state.
+    /// Switches the server on or off, and returns once the BMC reports that state.
     ///
     /// - Parameter isGraceful: Whether to ask the operating system to shut down, rather than to cut the power.
     public func setPower(on isOn: Bool, isGraceful: Bool = false) async throws {
-        let (system, wanted) = (try await system(), isOn ? "On" : "Off")
-        if Self.powerState(of: system.body) == wanted { return }
-        let type = isOn ? "On" : isGraceful ? "GracefulShutdown" : "ForceOff"
-        try await perform("ComputerSystem.Reset", of: system, ["ResetType": .string(type)])
-        let deadline = time.uptime + Self.switchTimeout
-        while Self.powerState(of: try await get(system.path).body) != wanted {
-            guard time.uptime < deadline else {
-                let limit = Self.switchTimeout.goNotation
-                throw StatusError(.timeout, "\(url.authority) has not reported the power state \(wanted) in \(limit)")
-            }
-            try await time.sleep(for: .seconds(2))
-        }
-    }
-
-    /// Cuts the power, and starts the server from another source for one boot.
-    public func boot(from source: BootSource) async throws {
-        var target = "Pxe"
-        if case .image(let image) = source {
-            // First, so that a controller without virtual media leaves its server running.
-            try await ejectImage()
-            let parameters: JSONValue = ["Image": .string(image), "Inserted": true, "WriteProtected": true]
-            try await perform("VirtualMedia.InsertMedia", of: drive(), parameters, timeout: .seconds(900))
-            target = "Cd"
-        }
-        try await setPower(on: false)
         let system = try await system()
-        let boot: JSONValue = ["BootSourceOverrideTarget": .string(target), "BootSourceOverrideEnabled": "Once"]
-        _ = try await send("PATCH", system.path, ["Boot": boot], ifMatch: system.tag)
-        try await setPower(on: true)
-    }
-
-    /// Empties the virtual CD drive.
-    public func ejectImage() async throws {
-        let drive = try await drive()
-        if drive.body["Inserted"] == true { try await perform("VirtualMedia.EjectMedia", of: drive, [:]) }
-    }
-
-    // MARK: Resources
-
-    private struct Document {
-        let path: String
-        let body: JSONValue
-        /// The entity tag, which some controllers require in a PATCH.
-        let tag: String?
-    }
-
-    private static func powerState(of system: JSONValue) -> String {
-        String((system["PowerState"]?.stringValue ?? "Unknown").prefix(32))
-    }
-
-    private static func link(_ value: JSONValue?) -> String? { value?["@odata.id"]?.stringValue }
-
-    private func system() async throws -> Document {
-        if url.target.count > 1 { return try await get(url.target) }
-        let systems = try await members(of: "/redfish/v1/Systems")
-        guard systems.count == 1 else {
-            throw StatusError(
-                .invalid,
-                "\(url.authority) does not have exactly one system; add the path of one to spec.bmc.address: "
-                    + systems.joined(separator: ", ").prefix(400))
+        let wanted = isOn ? "On" : "Off"
+        if system.powerState == wanted { return }
+        var types = isOn ? ["On", "ForceOn"] : [isGraceful ? "GracefulShutdown" : "ForceOff"]
+        // The button toggles, so its effect is known only in a settled state.
+        if isOn || isGraceful, ["On", "Off"].contains(system.powerState) { types.append("PushPowerButton") }
+        let type = try choose("ResetType", types, among: await resetTypes(of: system))
+        do {
+            try await reset(system, type)
+        } catch let error as StatusError where error.reason != .invalid {
+            // Only the response may have been lost, or the server was on its way to that state already.
+            if try await wait(.seconds(20), for: system, until: { $0.powerState == wanted }) { return }
+            throw error
         }
-        return try await get(systems[0])
+        if try await wait(Self.switchTimeout, for: system, until: { $0.powerState == wanted }) { return }
+        let limit = Self.switchTimeout.goNotation
+        throw StatusError(.timeout, "\(url.authority) has not reported the power state \(wanted) in \(limit)")
     }
 
-    /// Virtual media belong to the system since Redfish 2020.3, and to its manager before.
-    private func drive() async throws -> Document {
-        let system = try await system().body
-        var collection = Self.link(system["VirtualMedia"])
-        if collection == nil, let manager = Self.link(system["Links", "ManagedBy"]?.arrayValue?.first) {
-            collection = Self.link(try await get(manager).body["VirtualMedia"])
+    /// Cuts the power, and switches the server on again.
+    ///
+    /// If that fails, a server that was running is switched on. The error says so if even that is impossible.
+    ///
+    /// - Parameter source: What to start from for one boot; `nil` for the usual boot order.
+    public func restart(from source: BootSource? = nil) async throws {
+        let system = try await system()
+        let wasOn = system.powerState != "Off"
+        let offered = await resetTypes(of: system)
+        let canSwitchOn = offered?.contains(where: ["On", "ForceOn", "PushPowerButton"].contains) ?? true
+        let types = (canSwitchOn ? ["ForceOff"] : []) + ["ForceRestart", "PowerCycle"]
+        let type = try wasOn ? choose("ResetType", types, among: offered) : "ForceOff"
+        let boot = try source.map { try bootOverride(for: $0, of: system) }
+        var mayBeOff = false
+        do {
+            // All that a BMC can refuse comes first, while the server still runs.
+            if case .image(let image)? = source { try await insertImage(image) }
+            do {
+                if let boot { try await setBoot(boot) }
+            } catch let error as StatusError {
+                // HPE's iLO takes no boot settings during the self-test, which a blank server never leaves.
+                guard type == "ForceOff", error.message.contains(/POST|[Ss]tate|[Pp]ower/) else { throw error }
+            }
+            mayBeOff = wasOn
+            if type == "ForceOff" {
+                try await setPower(on: false)
+                // A server that was just starting may have used up the override.
+                if let boot, try await !hasBoot(boot) { try await setBoot(boot) }
+            } else {
+                try await reset(system, type)
+                _ = try await wait(Self.switchTimeout, for: system) { $0.powerState == "On" }
+            }
+            try await switchOn()
+        } catch let error as StatusError {
+            // Otherwise, a later reboot would start an installer that nobody expects.
+            if let boot, (try? await hasBoot(boot)) == true {
+                try? await setBoot(["BootSourceOverrideEnabled": "Disabled"])
+            }
+            if case .image? = source { try? await ejectImage() }
+            guard mayBeOff, (try? await switchOn()) == nil else { throw error }
+            throw StatusError(error.reason, "\(error.message); the server may be off: run `corbel host power HOST on`")
         }
-        for path in try await members(of: collection) {
-            let drive = try await get(path)
-            if drive.body["MediaTypes"]?.stringList?.contains(where: ["CD", "DVD"].contains) == true { return drive }
+    }
+
+    /// Some BMCs refuse to switch a server on for a while after they have switched it off.
+    private func switchOn(attempts: Int = 3) async throws {
+        do {
+            try await setPower(on: true)
+        } catch let error as StatusError where error.reason != .invalid && attempts > 1 {
+            try await time.sleep(for: .seconds(10))
+            try await switchOn(attempts: attempts - 1)
         }
+    }
+
+    /// Returns `nil` if the BMC does not list them.
+    private func resetTypes(of system: Document) async -> [String]? {
+        let action = system.action("ComputerSystem.Reset")
+        if let types = action?.allowedValues(of: "ResetType") { return types }
+        let types = await parameters(of: action).first { $0["Name"] == "ResetType" }?["AllowableValues"]?.stringList
+        return types == [] ? nil : types
+    }
+
+    private func reset(_ system: Document, _ type: String) async throws {
+        // DSP0266 prescribes this path, and there is no other way to switch a server.
+        let path = system.target(of: "ComputerSystem.Reset") ?? "\(system.path)/Actions/ComputerSystem.Reset"
+        try await post(path, ["ResetType": .string(type)])
+    }
+
+    /// Returns the first of the wanted values that the BMC offers. One that lists nothing may take any.
+    private func choose(_ property: String, _ wanted: [String], among offered: [String]?) throws -> String {
+        if let value = wanted.first(where: { offered?.contains($0) ?? true }) { return value }
+        let list = (offered ?? []).joined(separator: ", ").prefix(300)
         throw StatusError(
-            .invalid, "\(url.authority) has no virtual CD drive; check its licence, or list the machine as NAME=MAC")
+            .invalid, "\(url.authority) has no \(property) \(wanted.joined(separator: " or ")); it offers \(list)")
     }
 
-    private func members(of collection: String?) async throws -> [String] {
-        guard let collection else { return [] }
-        return (try await get(collection).body["Members"]?.arrayValue ?? []).prefix(16).compactMap(Self.link)
-    }
+    // MARK: Boot settings
 
-    private func perform(
-        _ action: String, of resource: Document, _ parameters: JSONValue, timeout: Duration = .seconds(60)
-    ) async throws {
-        let path = resource.body["Actions", "#\(action)", "target"]?.stringValue
-        _ = try await send("POST", path ?? "\(resource.path)/Actions/\(action)", parameters, timeout: timeout)
-    }
-
-    private func get(_ path: String) async throws -> Document { try await send("GET", path, nil) }
-
-    private func send(
-        _ method: String, _ path: String, _ body: JSONValue?, ifMatch tag: String? = nil,
-        timeout: Duration = .seconds(30)
-    ) async throws -> Document {
-        // Any other link could lead the password to another server.
-        guard path.hasPrefix("/") else { throw StatusError(.invalid, "\(url.authority) links to another server") }
-        var headers = [HTTPRequest.Header("authorization", authorization), .init("accept", "application/json")]
-        if body != nil { headers.append(.init("content-type", "application/json")) }
-        if let tag { headers.append(.init("if-match", tag)) }
-        let request = HTTPRequest(
-            method, url.origin + path, headers: headers, body: body?.encoded ?? [], timeout: timeout)
-        let response = try await http.send(request, limit: 1 << 20)
-        let json = (try? JSONValue(parsing: response.body)) ?? .null
-        if (200..<300).contains(response.status) {
-            return Document(path: path, body: json, tag: response.header("etag"))
+    private func bootOverride(for source: BootSource, of system: Document) throws -> JSONValue {
+        let offered = system.body["Boot"]?.allowedValues(of: "BootSourceOverrideTarget")
+        var targets = ["Pxe"]
+        var durations = ["Once"]
+        if case .image = source {
+            // Supermicro offers both, and means a built-in drive by `Cd`, except on its Arm servers.
+            let name = ["Manufacturer", "Model"].map { system.body[$0]?.stringValue?.lowercased() ?? "" }
+            let isUSB = offered != nil && name[0].contains(/super ?micro/) && !name[1].hasPrefix("ars-")
+            targets = isUSB ? ["UsbCd", "Cd"] : ["Cd", "UsbCd"]
+            // Unlike one for the network, a lasting override for the drive is harmless once that is empty.
+            durations.append("Continuous")
         }
-        if [401, 403].contains(response.status) {
-            throw StatusError(.invalid, "\(url.authority) refuses the user or password of spec.bmc.credentialsFrom")
+        let offeredDurations = system.body["Boot"]?.allowedValues(of: "BootSourceOverrideEnabled")
+        let target = try choose("BootSourceOverrideTarget", targets, among: offered)
+        let duration = try choose("BootSourceOverrideEnabled", durations, among: offeredDurations)
+        return ["BootSourceOverrideTarget": .string(target), "BootSourceOverrideEnabled": .string(duration)]
+    }
+
+    /// Returns the system and its pending settings. The one that is more likely to take the override is first.
+    private func bootResources() async throws -> [Document] {
+        let system = try await system()
+        guard let path = system.body["@Redfish.Settings", "SettingsObject"]?.link,
+            let settings = try await find(path)
+        else { return [system] }
+        return settings.body["Boot", "BootSourceOverrideTarget"] == nil ? [system, settings] : [settings, system]
+    }
+
+    private func hasBoot(_ boot: JSONValue) async throws -> Bool {
+        try await bootResources().contains { $0.body["Boot"]?.contains(boot) == true }
+    }
+
+    private func setBoot(_ boot: JSONValue) async throws {
+        try await firstAccepted(of: bootResources()) { resource in
+            // Supermicro needs both properties, and some others refuse one that does not change.
+            let old = resource.body["Boot"] ?? [:]
+            let changes = JSONValue.object((boot.objectValue ?? [:]).compactMapValues { old[$0] == $1 ? nil : $1 })
+            try await firstAccepted(of: changes == boot ? [boot] : [boot, changes]) { properties in
+                if properties != [:] { try await patch(resource, ["Boot": properties]) }
+            }
+            // Some fall back to a BIOS boot when the target changes.
+            guard old["BootSourceOverrideMode"] == "UEFI" else { return }
+            let changed = try await get(resource.path)
+            guard changed.body["Boot", "BootSourceOverrideMode"] == "Legacy" else { return }
+            var withMode = boot
+            withMode["BootSourceOverrideMode"] = "UEFI"
+            try await patch(changed, ["Boot": withMode])
         }
-        let detail = json["error", "@Message.ExtendedInfo"]?.arrayValue?.first?["Message"] ?? json["error", "message"]
-        throw StatusError(
-            .serviceUnavailable,
-            "\(url.authority) responds to \(method) \(path.prefix(200)) with \(response.status): "
-                + (detail?.stringValue ?? "no reason").prefix(300))
     }
 }

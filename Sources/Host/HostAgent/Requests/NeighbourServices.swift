@@ -27,10 +27,8 @@ struct NeighbourServices: Sendable {
             case .on: try await bmc.setPower(on: true)
             case .shutdown: try await bmc.setPower(on: false, isGraceful: true)
             case .off: try await bmc.setPower(on: false)
-            case .cycle:
-                try await bmc.setPower(on: false)
-                try await bmc.setPower(on: true)
-            case .install: try await bmc.boot(from: request.image.map { .image($0) } ?? .network)
+            case .cycle: try await bmc.restart()
+            case .install: try await bmc.restart(from: request.image.map(Redfish.BootSource.image) ?? .network)
             case .eject: try await bmc.ejectImage()
             }
             try await user.send(line: ["power": .string(try await bmc.powerState())])
