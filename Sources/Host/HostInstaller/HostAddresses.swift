@@ -52,8 +52,11 @@ public struct HostAddresses: Sendable {
         if let given = site.nodeAddresses.dropFirst().first.flatMap({ IPAddress($0) }) { return given }
         let interface = all.first { $0.ip == first }?.interface
         let others = all.filter { $0.ip.bytes.count != first.bytes.count && site.selects($0.ip, asSecond: true) }
+        let allowed = others.filter { site.nodeAddresses.count > 1 || $0.interface == interface }.map(\.ip)
+        // An advertised address that nobody has asked for must not displace a static one.
+        let fixed = site.links.map(\.device).filter { !$0.usesDHCP && $0.acceptsAdvertisements == nil }
+            .flatMap(\.ipAddresses).filter(allowed.contains)
         // The kernel lists IPv6 addresses in the order in which they came, which may differ at the next boot.
-        return others.filter { site.nodeAddresses.count > 1 || $0.interface == interface }.map(\.ip)
-            .min { $0.bytes.lexicographicallyPrecedes($1.bytes) }
+        return (fixed.isEmpty ? allowed : fixed).min { $0.bytes.lexicographicallyPrecedes($1.bytes) }
     }
 }

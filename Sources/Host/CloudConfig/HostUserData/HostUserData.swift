@@ -83,7 +83,7 @@ public struct HostUserData: Sendable {
         cloudConfig = rest
         let unused = registration.isLocal ? ["hub", "project"].filter { corbel[$0] != nil } : []
         let local = unused.map { "corbel.\($0): has no effect: with local management, a code links the host" }
-        warnings = palette.warnings + install.warnings + local
+        warnings = palette.warnings + install.warnings + local + site.network.warnings(at: "corbel.site.network")
     }
 
     /// Returns the document of a site laid over that of the installer. Objects are merged key by key. The steps of a

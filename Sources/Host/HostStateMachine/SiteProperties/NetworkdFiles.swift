@@ -6,7 +6,18 @@ public struct NetworkdFiles {
     /// The first file that matches an interface counts, so these precede the system's.
     private static let prefix = "/run/systemd/network/05-corbel-"
 
-    let links: [NetworkLink]
+    private let links: [NetworkLink]
+    /// Whether netplan's defaults apply. The short form has those of the ports that are not listed.
+    private let isNetplan: Bool
+    /// Whether the DNS servers of a device get the routing domain `~.`. That prefers them to those from DHCP, and ranks
+    /// them with the site's `nameservers`, which would otherwise hide them.
+    private let prefersNameservers: Bool
+
+    init(_ properties: SiteProperties) {
+        links = properties.links
+        isNetplan = properties.interfaces.isEmpty
+        prefersNameservers = !isNetplan || !properties.nameservers.isEmpty
+    }
 
     /// Returns the ID of the device that one of these files configures; `nil` for any other file.
     public static func id(ofFile path: String) -> String? {
@@ -41,7 +52,7 @@ public struct NetworkdFiles {
 
     private static func parameters(of link: NetworkLink, defaults: JSONValue) -> [String] {
         link.kind.parameters.filter { !$0.setting.isEmpty }.compactMap { parameter in
-            guard let value = link.device.parameters?[parameter.key] ?? defaults[parameter.key] else { return nil }
+            guard let value = parameter.value(in: link.device) ?? defaults[parameter.key] else { return nil }
             let text = value.stringValue ?? value.encodedText
             return "\(parameter.setting)=\(text)\(text.allSatisfy(\.isNumber) ? parameter.unit : "")"
         }
@@ -63,54 +74,66 @@ public struct NetworkdFiles {
 
     private func network(_ link: NetworkLink) -> [String] {
         let device = link.device
-        let advertised = device.acceptsAdvertisements ?? device.usesDHCP
-        let hasAddress = device.usesDHCP || advertised || !device.addresses.isEmpty
+        let isPort = links.contains { $0.device.ports.contains(link.id) }
+        let hasAddress =
+            !isPort && (device.usesDHCP || device.acceptsAdvertisements == true || !device.addresses.isEmpty)
+        // Unlike in netplan, a device without an address gets no IPv6, so that machines on it cannot reach the host.
+        let linkLocal: [NetworkDevice.Family] = isPort ? [] : device.linkLocal ?? (hasAddress ? [.ipv6] : [])
+        let advertised = device.acceptsAdvertisements ?? (isNetplan ? linkLocal.contains(.ipv6) : device.usesDHCP)
         var lines = Self.match(link) + ["[Link]", "RequiredForOnline=\(Self.word(hasAddress && !device.isOptional))"]
         lines += Self.line("MTUBytes", device.mtu) + Self.line("MACAddress", device.macAddress)
         lines += ["[Network]"] + memberships(of: link)
         lines += device.addresses.map { "Address=\($0)" } + device.gateways.map { "Gateway=\($0)" }
         let servers = device.nameservers.addresses
-        // The routing domain `~.` prefers these servers to those of other devices.
-        for (key, values) in [
-            ("DNS", servers), ("Domains", device.nameservers.search + (servers.isEmpty ? [] : ["~."])),
-        ]
-        where !values.isEmpty {
+        let domains = device.nameservers.search + (prefersNameservers && !servers.isEmpty ? ["~."] : [])
+        for (key, values) in [("DNS", servers), ("Domains", domains)] where !values.isEmpty {
             lines.append("\(key)=\(values.joined(separator: " "))")
         }
-        let linkLocal = device.linkLocal ?? (hasAddress ? nil : [])
-        lines += Self.line(
-            "LinkLocalAddressing", linkLocal.map { Self.word(ipv4: $0.contains(.ipv4), ipv6: $0.contains(.ipv6)) })
-        lines += Self.dhcp(device, acceptsAdvertisements: advertised)
-        return lines + device.routes.flatMap(Self.route)
+        lines.append(
+            "LinkLocalAddressing=" + Self.word(ipv4: linkLocal.contains(.ipv4), ipv6: linkLocal.contains(.ipv6)))
+        lines.append("IPv6AcceptRA=\(Self.word(advertised))")
+        if !device.usesDHCP || device.ignoresCarrier == true || (isNetplan && link.kind != .ethernet) {
+            lines.append("ConfigureWithoutCarrier=yes")
+        }
+        return lines + dhcp(device) + device.routes.flatMap(Self.route)
     }
 
     /// Returns the lines that name the VLANs on a device, and the bond or bridge that it is a port of.
     private func memberships(of link: NetworkLink) -> [String] {
         let vlans = links.filter { $0.device.link == link.id }.map { "VLAN=\($0.id)" }
         guard let owner = links.first(where: { $0.device.ports.contains(link.id) }) else { return vlans }
-        let isPrimary = owner.device.parameters?["primary"] == .string(link.id)
+        let isPrimary = owner.kind.parameters.contains {
+            $0.key == "primary" && $0.value(in: owner.device) == .string(link.id) && $0.hasEffect(on: owner.device)
+        }
         return vlans + ["\(owner.kind == .bond ? "Bond" : "Bridge")=\(owner.id)"]
             + (isPrimary ? ["PrimarySlave=yes"] : [])
     }
 
     /// The host's own programs use its address, so that stays while the cable is out or the DHCP server is down.
-    private static func dhcp(_ device: NetworkDevice, acceptsAdvertisements: Bool) -> [String] {
-        let advertisements = "IPv6AcceptRA=\(word(acceptsAdvertisements))"
-        guard device.usesDHCP else { return [advertisements, "ConfigureWithoutCarrier=yes"] }
-        let families = word(ipv4: device.dhcp4, ipv6: device.dhcp6)
-        let overrides = device.dhcp4Overrides
-        let usesDNS = overrides.usesDNS ?? (device.nameservers.addresses.isEmpty ? nil : false)
-        var lines = ["DHCP=\(families)", advertisements, "IgnoreCarrierLoss=yes", "KeepConfiguration=yes"]
-        lines += ["[DHCPv4]", "ClientIdentifier=\((device.dhcpIdentifier ?? .mac).rawValue)"]
-        lines += line("UseDNS", usesDNS.map { word($0) })
-        return lines + line("UseRoutes", overrides.usesRoutes.map { word($0) })
-            + line("RouteMetric", overrides.routeMetric)
+    private func dhcp(_ device: NetworkDevice) -> [String] {
+        guard device.usesDHCP else { return [] }
+        let families = Self.word(ipv4: device.dhcp4, ipv6: device.dhcp6)
+        var lines = ["DHCP=\(families)", "IgnoreCarrierLoss=yes", "KeepConfiguration=yes"]
+        // The section that netplan writes, [DHCP], also holds for DHCPv6 and for the metric of advertised routes.
+        let overrides = device.dhcp4 ? device.dhcp4Overrides : device.dhcp6Overrides
+        let isShared = isNetplan && (!device.dhcp6 || overrides == device.dhcp6Overrides)
+        lines += [isShared ? "[DHCP]" : "[DHCPv4]", "ClientIdentifier=\((device.dhcpIdentifier ?? .mac).rawValue)"]
+        guard isNetplan else { return lines + (device.nameservers.addresses.isEmpty ? [] : ["UseDNS=no"]) }
+        let flags: [(String, Bool?)] = [
+            ("UseMTU", overrides.usesMTU ?? true), ("UseDNS", overrides.usesDNS), ("UseRoutes", overrides.usesRoutes),
+            ("UseNTP", overrides.usesNTP), ("UseHostname", overrides.usesHostname),
+            ("SendHostname", overrides.sendsHostname),
+        ]
+        lines.append("RouteMetric=\(overrides.routeMetric ?? 100)")
+        for (key, flag) in flags { lines += Self.line(key, flag.map { Self.word($0) }) }
+        lines += Self.line("UseDomains", overrides.usesDomains.map { $0.stringValue ?? $0.encodedText })
+        return lines + Self.line("Hostname", overrides.hostname)
     }
 
     private static func route(_ route: NetworkDevice.Route) -> [String] {
         let everything = route.via?.contains(":") == true ? "::/0" : "0.0.0.0/0"
         var lines = ["[Route]", "Destination=\(route.to == "default" ? everything : route.to)"]
-        lines += route.via.map { ["Gateway=\($0)"] } ?? ["Scope=link"]
+        lines += route.gateway.map { ["Gateway=\($0)"] } ?? ["Scope=\((route.scope ?? .link).rawValue)"]
         lines += line("PreferredSource", route.from) + line("Metric", route.metric)
         return lines + (route.isOnLink ? ["GatewayOnLink=yes"] : [])
     }

@@ -68,7 +68,8 @@ public struct SiteChange: Sendable, Hashable {
         if link.kind != .ethernet, !isSameDevice { return [["link", "delete", "dev", link.id]] }
         var cleanUps = old.ports.filter { !next.ports.contains($0) }.map { ["link", "set", "dev", $0, "nomaster"] }
         for route in old.routes where !next.routes.contains(route) {
-            cleanUps.append(["route", "delete", route.to] + (route.via.map { ["via", $0] } ?? []) + ["dev", link.id])
+            cleanUps.append(
+                ["route", "delete", route.to] + (route.gateway.map { ["via", $0] } ?? []) + ["dev", link.id])
         }
         let removed = old.addresses.filter { !next.addresses.contains($0) }
         cleanUps += removed.map { ["address", "delete", $0, "dev", link.id] }

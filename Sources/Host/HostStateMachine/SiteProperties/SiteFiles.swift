@@ -18,7 +18,7 @@ public struct SiteFiles: Sendable, Hashable {
 
     /// - Parameter properties: Valid properties.
     public init(_ properties: SiteProperties) {
-        network = NetworkdFiles(links: properties.links).all
+        network = NetworkdFiles(properties).all
         // The routing domain `~.` prefers these servers to those from DHCP.
         let domains = properties.searchDomains + (properties.nameservers.isEmpty ? [] : ["~."])
         let resolver = Self.setting("DNS", properties.nameservers) + Self.setting("Domains", domains)

@@ -16,6 +16,7 @@ struct SitePropertiesAdmission: AdmissionPlugin {
         var problems = site.problems(at: "spec.site", allowsCredentials: false)
         if request.object.groupKind == EdgeHost.groupKind {
             problems += try await addressProblems(of: EdgeHost(request.object), old: request.old.map { EdgeHost($0) })
+            problems += Self.unreadFields(in: site, by: request.old.flatMap { EdgeHost($0).agent })
         } else {
             for key in SiteProperties.machineKeys where site.json[key] != nil {
                 problems.append(.forbidden("spec.site.\(key)", "set \(key) in spec.site of each EdgeHost"))
@@ -26,6 +27,20 @@ struct SitePropertiesAdmission: AdmissionPlugin {
             try await authorizer.require(request.user, mayReadSecret: name, in: request.object.namespace)
         }
         return request.object
+    }
+
+    func warnings(_ request: AdmissionRequest) -> [String] {
+        guard let site = request.object.spec["site"], site != request.old?.spec["site"] else { return [] }
+        return SiteProperties(json: site).network.warnings(at: "spec.site.network")
+    }
+
+    /// A host without a cluster gets its properties without a plan, which would check its agent.
+    private static func unreadFields(in site: SiteProperties, by agent: AgentRelease?) -> [FieldError] {
+        guard let agent else { return [] }
+        let needed = SiteProperties.fieldSchema.capabilities(for: site.json, at: "spec.site")
+        return needed.filter { !agent.has($0.key) }.values.sorted().map {
+            .forbidden($0, "the host's agent \(agent.version) does not read this key; update the agent first")
+        }
     }
 
     /// Refuses another address for a host that a pool lists. The host itself refuses what the hub cannot foresee.

@@ -67,6 +67,14 @@ struct SiteFilesTests {
             ]
         ),
         (
+            ["network": ["ethernets": ["e0": ["dhcp4": true, "nameservers": ["addresses": ["192.0.2.53"]]]]]],
+            [network + "e0.network": "DNS=192.0.2.53|[DHCP]|RouteMetric=100|UseMTU=yes"]
+        ),
+        (
+            ["interfaces": [["name": "e0", "nameservers": ["192.0.2.53"]]]],
+            [network + "e0.network": "Domains=~.|[DHCPv4]|UseDNS=no"]
+        ),
+        (
             bonded,
             [
                 network + "b0.netdev": "Kind=bond|Mode=802.3ad", network + "e0.network": "Name=e0|Bond=b0",
@@ -125,8 +133,20 @@ struct SiteFilesTests {
         #expect(moved.cleanUps == [["address", "delete", "192.0.2.7/24", "dev", "a"]] && moved.restoredPorts == ["a"])
     }
 
+    @Test("A parameter of another bond mode only warns")
+    func warns() {
+        var site = SiteProperties(json: ["network": Self.server])
+        site.json[path: ["network", "bonds", "b0", "parameters", "lacp-rate"]] = "fast"
+        #expect(site.problems(at: "site", allowsCredentials: false).isEmpty)
+        let expected = "n.bonds.b0.parameters.lacp-rate: has an effect only in the mode 802.3ad"
+        #expect(site.network.warnings(at: "n") == [expected])
+    }
+
     private static let mistakes: [(String, JSONValue, String)] = [
-        ("bonds.b0.parameters.lacp-rate", "fast", "only in 802.3ad"), ("bonds.b0.parameters.primary", "c", "one of"),
+        ("wifis.w0", [:], "does not support"), ("ethernets.a.dhcp4-overrides.hostname", "a\nB=1", "DNS name"),
+        ("ethernets.a.dhcp6-overrides.use-domains", "a\nB=1", "or route"),
+        ("bonds.b0.parameters", ["gratuitous-arp": 1, "gratuitious-arp": 2], "same setting"),
+        ("bonds.b0.parameters.primary", "c", "one of"),
         ("bonds.b0.parameters.up-delay", "1\nX=1", "a time"), ("bonds.b0.interfaces", ["a", "c"], "the ethernets"),
         ("bridges.br0.interfaces", ["a"], "also be a port"), ("vlans.v7.mtu", 9100, "at most 9000"),
         ("vlans.v7.link", "a", "in no bond"), ("vlans.v7.link", "br0", "itself"),
