@@ -24,6 +24,11 @@ public struct HostStages: Sendable {
     let boot: BootStages
 
     private var runner: StageRunner { StageRunner(files: files, commands: commands, logger: logger) }
+    var reconciler: ChangeReconciler { ChangeReconciler(files: files, commands: commands, logger: logger) }
+
+    static func marker(of origin: StageSource.Origin, in stage: StageName) -> String {
+        "\(appliedDirectory)/\(origin.rawValue)-\(stage.rawValue)"
+    }
 
     /// - Parameter dataDirectory: The directory with the host's own user data and the stages of its slots.
     public init(
@@ -53,6 +58,8 @@ public struct HostStages: Sendable {
             let cluster = documents.sources
             // The host's own install stages run only in the installer, which knows no cluster.
             let own = stage == .afterInstallChroot && !cluster.isEmpty ? [] : try await ownSources()
+            // The spare slot shares directories with the running system, which still needs its files.
+            if !stage.isChroot { try await reconciler.reconcile([.boot, .setup, .upgrade], with: own + cluster) }
             try await run(stage, from: own + cluster)
         }
     }
@@ -112,12 +119,44 @@ public struct HostStages: Sendable {
         }
     }
 
+    /// Runs only those actions of the boot stages and of `reconcile` that write a needed path which does not exist.
+    func writeMissingFiles(from sources: [StageSource], isNeeded: (String) -> Bool) async throws {
+        for source in sources {
+            let data = try source.userData()
+            for (plan, isPerInstance) in [(data.perInstance, true), (data.perBoot, false)] {
+                let origin = ChangeOwner.Source(origin: source.origin, isPerInstance: isPerInstance)
+                for stage in BootStages.all + [.reconcile] {
+                    for step in plan.steps(for: stage) {
+                        var part = step
+                        part.actions = try await missing(step.actions, isNeeded)
+                        // It may depend on another step. If it is really needed, its absence fails the update.
+                        part.isOptional = true
+                        if part.actions.isEmpty { continue }
+                        try await runner.run(part, during: "stage \(stage.rawValue)") {
+                            ChangeOwner($0, of: step, in: stage, from: origin)
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    private func missing(_ actions: [StageAction], _ isNeeded: (String) -> Bool) async throws -> [StageAction] {
+        var found: [StageAction] = []
+        for action in actions {
+            if let path = action.change?.paths.first(where: isNeeded), try await !files.exists(path) {
+                found.append(action)
+            }
+        }
+        return found
+    }
+
     private func runSteps(_ stage: StageName, from sources: [StageSource]) async throws {
         for key in stage.keys {
             for source in sources {
                 do {
                     if key == stage.rawValue { try await runCloudInit(stage, of: source) }
-                    try await runner.run(stage, of: source.plan(under: key))
+                    try await runner.run(stage, of: source.plan(under: key), from: .init(origin: source.origin))
                 } catch {
                     // A step that the agent's shutdown interrupts has not failed.
                     try Task.checkCancellation()
@@ -130,12 +169,12 @@ public struct HostStages: Sendable {
     /// Runs the keys of cloud-init that belong to a stage. Most run once for each system, and again if any key changes.
     private func runCloudInit(_ stage: StageName, of source: StageSource) async throws {
         let keys = try source.cloudInit()
-        try await runner.run(stage, of: keys.perBoot)
+        try await runner.run(stage, of: keys.perBoot, from: .init(origin: source.origin))
         if keys.perInstance.steps(for: stage).isEmpty { return }
-        let marker = "\(Self.appliedDirectory)/\(source.origin.rawValue)-\(stage.rawValue)"
+        let marker = Self.marker(of: source.origin, in: stage)
         let digest = Array(SHA256Digest.hexadecimal(of: source.cloudInitKeys.encoded).utf8)
         if try await files.exists(marker), try await files.read(marker, limit: 4096) == digest { return }
-        try await runner.run(stage, of: keys.perInstance)
+        try await runner.run(stage, of: keys.perInstance, from: .init(origin: source.origin, isPerInstance: true))
         // Commands do not sync what they write, and these will not run again: a power cut would leave empty files.
         _ = try await commands.run(Command("sync", timeout: .seconds(300)))
         try Task.checkCancellation()

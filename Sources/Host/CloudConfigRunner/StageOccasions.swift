@@ -55,6 +55,17 @@ public struct StageOccasions: Sendable {
         try await boot.propose(documents, own: stages.ownSources(), for: effects.slots.bootedSlot())
     }
 
+    /// Writes the missing files of the stages that Kubernetes' settings name, or whose directory they name. A new host
+    /// runs its stages first, but an update applies the settings before the boot that runs them.
+    public func provideFiles(namedIn settings: JSONValue, from documents: StageDocuments) async throws {
+        let named = settings.encodedText.matches(of: /["=](\/[^",]*[^",\/])/).map(\.output.1)
+        if named.isEmpty { return }
+        let isNamed = { (path: String) in named.contains { "\(path)/".hasPrefix("\($0)/") } }
+        // A rollback must not apply a patch of the revision that has failed.
+        try await stages.reconciler.reconcile([.boot, .reconcile], with: documents.sources, only: isNamed)
+        try await stages.writeMissingFiles(from: documents.sources, isNeeded: isNamed)
+    }
+
     /// Ends the trial of new stages once no task is in progress that could still roll them back.
     public func observe(_ report: HostReport) async {
         guard report.task?.phase.isFinal ?? true else { return }
@@ -71,6 +82,11 @@ public struct StageOccasions: Sendable {
         try await stages.recording(.reconcile) {
             if keys != nil { try await stages.removeProvisionedKeys() }
             let sources = try await stages.ownSources() + documents.sources
+            // The steps of this boot stay until the next one. The upgrade stages may be those of the next revision.
+            if let started = try? await boot.documents().sources {
+                let occasions: [ChangeOwner.Occasion] = keys == nil ? [.reconcile] : [.reconcile, .boot, .setup]
+                try await stages.reconciler.reconcile(occasions, with: sources + started)
+            }
             do {
                 try await stages.run(.reconcile, from: sources)
             } catch let failure as HostFailure {
@@ -178,6 +194,10 @@ public struct StageOccasions: Sendable {
         try await runIgnoringFailures([.afterResetChroot, .afterReset], of: documents)
         await logging("cannot remove the cluster's users and keys") {
             try await reconcileAccess(stages.ownSources(), [])
+        }
+        // The next boot undoes the other stages.
+        await logging("cannot undo the stage reconcile") {
+            try await stages.reconciler.reconcile([.reconcile], with: stages.ownSources())
         }
         try await forgetCluster()
     }

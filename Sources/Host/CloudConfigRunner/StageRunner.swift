@@ -24,19 +24,51 @@ public struct StageRunner: Sendable {
 
     /// - Throws: ``HostFailure`` that names the stage and the first failed step that is not optional, or
     ///   `CancellationError`.
-    public func run(_ stage: StageName, of plan: StagePlan) async throws {
+    public func run(_ stage: StageName, of plan: StagePlan) async throws { try await run(stage, of: plan, from: nil) }
+
+    /// - Parameter source: If `nil`, the changes are not recorded.
+    func run(_ stage: StageName, of plan: StagePlan, from source: ChangeOwner.Source?) async throws {
         var runner = self
         runner.isBooted = !stage.isChroot
-        for step in plan.steps(for: stage) { try await runner.run(step, during: "stage \(stage.rawValue)") }
+        for step in plan.steps(for: stage) {
+            try await runner.run(step, during: "stage \(stage.rawValue)") { action in
+                source.flatMap { ChangeOwner(action, of: step, in: stage, from: $0) }
+            }
+        }
+    }
+
+    /// Runs an action, and records what it changes. It runs even if that cannot be recorded, as on a full disk.
+    func run(_ owner: ChangeOwner) async throws {
+        var runner = self
+        runner.isBooted = !owner.stage.isChroot
+        let hasBegun = await record(Originals.begin(owner.id, owner.kind, owner.paths))
+        var failure: (any Error)?
+        do { try await runner.output(of: owner.action) } catch { failure = error }
+        if hasBegun { _ = await record(Originals.end(owner.id, owner.kind, owner.paths, isDone: failure == nil)) }
+        if let failure { throw failure }
+    }
+
+    private func record(_ action: StageAction) async -> Bool {
+        do {
+            try await output(of: action)
+            return true
+        } catch {
+            logger.warning("cannot record what a step changes", metadata: ["error": "\(error)"])
+            return false
+        }
     }
 
     /// - Parameter occasion: What the step is a part of, for messages.
-    func run(_ step: StageStep, during occasion: String) async throws {
+    func run(
+        _ step: StageStep, during occasion: String, owner: (StageAction) -> ChangeOwner? = { _ in nil }
+    ) async throws {
         let place = occasion + (step.name.map { ", step \"\($0.prefix(100))\"" } ?? "")
         do {
             for condition in step.conditions where try await !holds(condition) { return }
             logger.info("running a step", metadata: ["step": "\(place)"])
-            for action in step.actions { try await output(of: action) }
+            for action in step.actions {
+                if let owner = owner(action) { try await run(owner) } else { try await output(of: action) }
+            }
         } catch let failure as HostFailure {
             // A step that a shutdown interrupts has not failed.
             try Task.checkCancellation()

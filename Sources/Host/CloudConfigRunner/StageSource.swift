@@ -42,6 +42,9 @@ struct StageSource: Sendable, Hashable {
         return try limited(try parsing { origin == .profile ? try StagePlan.parse(part) : try UserData(part).perBoot })
     }
 
+    /// Returns all steps, without the limit on access.
+    func userData() throws -> UserData { try parsing { try UserData(StagePlan.withoutUnknownStages(document)) } }
+
     func allPlans() throws -> [StagePlan] { try plans(of: document).map(limited) }
 
     private func plans(of document: JSONValue) throws -> [StagePlan] {

@@ -19,9 +19,11 @@ enum SettingsRule {
         "user-data:access", .configReload,
         "users or keys: hosts add the new ones; removed ones lose their access without waiting for this update")
     private static let reconcile = ImpactRule(
-        "user-data:reconcile", .configReload, "a stage that runs regularly: hosts run it, nothing restarts")
+        "user-data:reconcile", .configReload,
+        "a stage that runs regularly: hosts run it, nothing restarts; commands are never undone")
     private static let boot = ImpactRule(
-        "user-data:boot", .reboot, "user data that runs during a boot: hosts are drained and reboot one by one")
+        "user-data:boot", .reboot,
+        "user data that runs during a boot: hosts are drained and reboot one by one; commands are never undone")
 
     static let rotationUndone = ImpactRule(
         "ca-rotation:undo", .serviceRestart,

@@ -42,6 +42,7 @@ extension StageAction {
         let grant = Grant(user: user, kind: .sudo)
         var write = file(field, at: sudoersFile(user), StageText(lines: rules.map { "\(user) \($0)" }), mode: 0o440)
         write.grants = [grant]
+        write.change = nil
         return [granting(grant, field, script: "record"), write]
     }
 

@@ -43,8 +43,14 @@ extension CloudConfigParser {
                 fi
             done
             """#
-        let input = StageText(lines: settings(field).map { "\($0.key) \($0.value)" })
-        return [StageAction(field.path, script: script, input: input)]
+        return settings(field).map { key, value in
+            let file = "sysctl.d/zz-corbel-\(key.replacing("/", with: ".")).conf"
+            let parts = key.split(separator: ".")
+            let swapped = parts.map { String($0).replacing("/", with: ".") }.joined(separator: "/")
+            let name = parts.first?.contains("/") == true ? key : swapped
+            return StageAction(field.path, script: script, input: StageText(lines: ["\(key) \(value)"]))
+                .changing(["/run/\(file)", "/proc/sys/\(name)"], inChroot: ["/etc/\(file)"])
+        }
     }
 
     /// Each entry is the name of a module, followed by its parameters.
@@ -85,16 +91,20 @@ extension CloudConfigParser {
             """#
         let scripts = [
             ("enable", #"systemctl enable -- "$@""#), ("enabled", #"systemctl enable -- "$@""#),
-            ("disable", #"systemctl disable -- "$@""#), ("mask", #"systemctl mask -- "$@""#), ("start", start),
+            ("disable", #"systemctl disable -- "$@""#), ("mask", #"systemctl mask -- "$@""#),
         ]
-        checkKeys(of: field, ["overrides"] + scripts.map(\.0))
+        checkKeys(of: field, ["overrides", "start"] + scripts.map(\.0))
         var actions = field.items("overrides", &errors).compactMap { unitOverride($0) }
         // An earlier action of the step may have written a unit.
         actions.append(StageAction(field.path, script: "if has_systemd; then systemctl daemon-reload; fi"))
         for (key, script) in scripts {
-            let units = lines(field.child(key))
-            if !units.isEmpty { actions.append(StageAction("\(field.path).\(key)", script: script, units)) }
+            actions += lines(field.child(key)).map { unit in
+                StageAction("\(field.path).\(key)", script: script, [unit])
+                    .changing(["/etc/systemd/system"], by: .links, detail: [key, unit])
+            }
         }
+        let started = lines(field.child("start"))
+        if !started.isEmpty { actions.append(StageAction("\(field.path).start", script: start, started)) }
         return actions
     }
 
@@ -128,6 +138,11 @@ extension CloudConfigParser {
         let options = settings(field).filter { $0.value != "false" }.map {
             $0.value == "true" ? "--\($0.key)" : "--\($0.key)=\($0.value)"
         }
-        return [StageAction(field.path, script: #"systemd-firstboot "$@""#, options)]
+        let files = [
+            ("--locale", "/etc/locale.conf"), ("--locale", "/etc/default/locale"), ("--keymap", "/etc/vconsole.conf"),
+            ("--timezone", "/etc/localtime"), ("--hostname", "/etc/hostname"),
+        ]
+        let paths = files.filter { file in options.contains { $0.hasPrefix(file.0) } }.map(\.1)
+        return [StageAction(field.path, script: #"systemd-firstboot "$@""#, options).changing(paths, by: .edit)]
     }
 }

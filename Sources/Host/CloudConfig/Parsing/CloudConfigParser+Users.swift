@@ -119,7 +119,10 @@ extension CloudConfigParser {
         if !isDeleted { warn(item, "the entry stays on hosts if it is removed here; those of `users` do not") }
         let file = path(item.child("path")) ?? (kind == "user" ? "/etc/passwd" : "/etc/\(kind)")
         let entry = keys.map { values[$0] ?? "" }.joined(separator: ":")
-        return .lines(item.path, in: file, matching: "^\(name):", isDeleted ? [] : [entry])
+        var action = StageAction.lines(item.path, in: file, matching: "^\(name):", isDeleted ? [] : [entry])
+        // These files have to agree with each other, so none may return to an earlier state alone.
+        action.change = nil
+        return action
     }
 
     private mutating func password(of user: FieldReader, named name: String) -> [StageAction] {

@@ -25,6 +25,7 @@ extension StageAction {
             sync "${1%/*}/"
             """
         return StageAction(field, script: script, [path, octal(mode), owner], input: input)
+            .changing([path], by: filter.contains("$1") ? .edit : .replace)
     }
 
     /// Replaces the lines of a file that match an extended regular expression. The new ones go to its end.
@@ -41,6 +42,7 @@ extension StageAction {
             [ -z "$2" ] || chmod "$2" "$1"
             """
         return StageAction(field, script: script, [path, octal(mode), owner])
+            .changing([path], detail: [mode == nil ? "" : "mode", owner.isEmpty ? "" : "owner"])
     }
 
     private static func octal(_ mode: Int?) -> String { mode.map { String($0, radix: 8) } ?? "" }

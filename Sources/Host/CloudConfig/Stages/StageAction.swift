@@ -13,6 +13,8 @@ public struct StageAction: Sendable, Hashable {
     public var input: StageText
     /// Whether the action's messages may repeat a secret.
     public var printsSecrets = false
+    /// What the action changes; `nil` if that is never undone, or is a grant.
+    public var change: FileChange?
     /// The access that the action gives.
     var grants: [Grant] = []
 

@@ -4,15 +4,15 @@ import Glibc
 import TestSupport
 import Testing
 
-/// Runs this machine's programs as root, in namespaces in which /etc is a copy, and in which /home, /root, /run and
-/// /var/log start empty. So the real `useradd` and its like change nothing on the machine.
+/// Runs this machine's programs as root, in namespaces in which /etc is a copy, and in which /home, /root, /run,
+/// /var/lib and /var/log start empty. So the real `useradd` and its like change nothing on the machine.
 struct ScratchSystem: CommandRunner {
     private let directory: String
 
     static func with(_ body: (ScratchSystem) async throws -> Void) async throws {
         try await ScratchDirectory.with { parent in
             let system = ScratchSystem(directory: parent + "/system")
-            let prepare = #"mkdir -m 755 "$1" && cd "$1" && mkdir -p home root run var/log && cp -a /etc etc"#
+            let prepare = #"mkdir -m 755 "$1" && cd "$1" && mkdir -p home root run var/lib var/log && cp -a /etc etc"#
             let prepared = try await asRoot(Command("sh", ["-c", prepare, "sh", system.directory]))
             try #require(prepared.isSuccess, "\(prepared.failureReason)")
             var failure: (any Error)?
@@ -27,7 +27,8 @@ struct ScratchSystem: CommandRunner {
     }
 
     func run(_ command: Command) async throws -> CommandResult {
-        let script = #"for path in /etc /home /root /run /var/log; do mount --bind "$0$path" $path || exit; done; "$@""#
+        let script =
+            #"for path in /etc /home /root /run /var/lib /var/log; do mount --bind "$0$path" $path || exit; done; "$@""#
         var inside = command
         inside.program = "unshare"
         inside.arguments = ["--mount", "--uts", "sh", "-c", script, directory, command.program] + command.arguments
