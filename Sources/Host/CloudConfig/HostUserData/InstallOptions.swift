@@ -46,6 +46,11 @@ public struct InstallOptions: Sendable, Hashable {
         "cosign": "images are verified with the host's trusted keys",
         "verify": "images are verified with the host's trusted keys",
         "partitions": "the data partition is ext4, and fills the disk",
+        "grub-entry-name": "GRUB has no menu",
+        "force": "install.erase allows a disk that contains data",
+        "env": "set variables in the commands that need them",
+        "allow-insecure-registries": "the installer contains its OS image",
+        "nousers": "a host needs no user",
         "passive": "both slots have the size in install.system.size",
         "recovery-system": "there is no recovery system besides the other slot",
     ]
@@ -54,7 +59,11 @@ public struct InstallOptions: Sendable, Hashable {
         "extra-partitions": "the data partition takes the rest of the disk; use a directory on it, or another disk",
         "bundles": "the OS image is read-only; add the software to its Containerfile",
         "no-format": "the installer always creates the partitions",
+        "ephemeral_mounts": "list a tmpfs under `mounts`",
+        "ssh_hardening": "set `ssh_pwauth: false` to allow only SSH keys",
+        "source": otherSource, "image": otherSource,
     ]
+    private static let otherSource = "the installer contains its OS image; choose it with `corbel image iso --os-image`"
 
     /// Creates the defaults.
     public init() {}
@@ -62,6 +71,16 @@ public struct InstallOptions: Sendable, Hashable {
     /// Reads the value of `install`, and adds an error for each invalid key.
     init(_ json: JSONValue, _ errors: inout [FieldError]) {
         guard !json.isNull else { return }
+        var json = json
+        // Kairos takes `system.size: 1` for `system: {size: 1}`. A key that is given in both forms stays an error.
+        for (key, value) in json.objectValue ?? [:] {
+            let path = key.split(separator: ".", maxSplits: 1).map(String.init)
+            guard path.count == 2, let parent = (json[path[0]] ?? [:]).objectValue, parent[path[1]] == nil else {
+                continue
+            }
+            json[key] = nil
+            json[path: path] = value
+        }
         let install = FieldReader(json: json, path: "install")
         install.rejectUnknownKeys(Self.keys, besides: Array(Self.ignoredKeys.keys) + Self.refusedKeys.keys, &errors)
         for (key, value) in json.objectValue ?? [:] where ![.null, false, []].contains(value) {
@@ -111,7 +130,8 @@ public struct InstallOptions: Sendable, Hashable {
             errors.append(.notSupported("install.encrypted_partitions", .string(name), supported: Self.dataPartitions))
         }
         if let system = install.child("system") {
-            system.rejectUnknownKeys(["size"], &errors)
+            system.rejectUnknownKeys(["size"], besides: ["source", "uri"], &errors)
+            errors += ["source", "uri"].compactMap(system.child).map { .forbidden($0.path, Self.otherSource) }
             if let size = system.integer("size", 16...65_536, &errors) { slotSize = Int64(size) << 20 }
         }
     }

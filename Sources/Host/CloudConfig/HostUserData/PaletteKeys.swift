@@ -36,9 +36,10 @@ struct PaletteKeys {
     private static let withoutEffect: [(keys: [String], reason: String)] = [
         (["debug", "trace"], "set logLevel in the agent's configuration"),
         (
-            ["disablePasswordUpdate", "disableTui", "includeTui", "featureGate", "enableMultiNode"],
+            ["disablePasswordUpdate", "disableTui", "includeTui", "featureGate", "enableMultiNode", "localUI.login"],
             "the port is the only option of the local UI"
         ),
+        (["skipStylusUpgrade"], "it configures Palette's agent"),
         (["path"], "in agent mode, pass --path to `corbel agent install`"),
         (["vip"], "spec.network.controlPlaneEndpoint of the EdgeCluster decides whether there is a virtual IP"),
         (
@@ -69,6 +70,8 @@ struct PaletteKeys {
             set(["hub", "url"], value.mappingText { $0.contains("://") ? $0 : "https://\($0)" }, from: path)
         case "site.edgeHostToken": set(["hub", "token"], value, from: path)
         case "site.projectName": set(["project"], value.mappingText { $0.lowercased() }, from: path)
+        case "site.name" where value == "$random":
+            warnings.append("\(path): has no effect: a host without a name makes one from its serial number or MAC")
         case "site.name": set(["name"], value.mappingText { $0.lowercased() }, from: path)
         case "site.prefix": set(["prefix"], value.mappingText { $0.lowercased() }, from: path)
         case "site.tags":
@@ -88,6 +91,8 @@ struct PaletteKeys {
             require(value == false, at: path, "must be false: give the hub's CA in corbel.hub.ca")
         case "managementMode": set(["managementMode"], value, from: path)
         case "installationMode": readInstallationMode(value, at: path)
+        case "install", "stages", "site.install", "site.stages":
+            require(false, at: path, "belongs at the top of the document, beside stylus")
         case let key:
             guard let entry = Self.withoutEffect.first(where: { $0.keys.contains(String(key)) }) else {
                 return problems.append(FieldError(.notSupported, path, "unknown key"))

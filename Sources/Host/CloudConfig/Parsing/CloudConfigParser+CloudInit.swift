@@ -10,7 +10,7 @@ extension CloudConfigParser {
     mutating func userData(_ document: FieldReader) -> (perInstance: StagePlan, perBoot: StagePlan) {
         checkKeys(
             of: document, Self.bootKeys + ["name", "stages", "groups", "hostname", "fqdn", "bootcmd"],
-            unsupported: UnsupportedKey.inDocument)
+            unsupported: { UnsupportedKey.inDocument($0) ?? (document.child("bundles") == nil ? nil : .bundleSetting) })
         var (perInstance, perBoot) = (StagePlan(), stages(of: document))
         if let field = document.child("hostname") ?? document.child("fqdn") {
             // Every boot starts with the name that the installer gave the machine.
@@ -71,12 +71,12 @@ extension CloudConfigParser {
         if !words[3].contains("nofail") { words[3] += ",nofail" }
         let pattern = #"^\S+\s+"# + directory.map { $0.isLetter || $0.isNumber ? "\($0)" : "[\($0)]" }.joined() + #"\s"#
         let script = """
-            mkdir -p "$1"
             if has_systemd; then systemctl daemon-reload; fi
             if is_booted && [ "$2" = now ] && ! mountpoint -q "$1"; then mount "$1"; fi
             """
         return [
             .lines(item.path, in: "/etc/fstab", matching: pattern, [words.joined(separator: " ")]),
+            .directory(item.path, at: directory, mode: nil, owner: ""),
             StageAction(item.path, script: script, [directory, words[3].contains("noauto") ? "never" : "now"]),
         ]
     }
@@ -111,13 +111,14 @@ extension CloudConfigParser {
             update-ca-certificates
             """#
         let text = StageText(lines: entries.compactMap(\.json.stringValue))
-        return [StageAction(field.path, script: script, input: text)]
+        let paths = ["/usr/local/share/ca-certificates", "/etc/pki/trust/anchors"].map { $0 + "/cloud-config.crt" }
+        return [StageAction(field.path, script: script, input: text).changing(paths)]
     }
 
     private mutating func timezone(_ field: FieldReader) -> [StageAction] {
         let script = #"ls "/usr/share/zoneinfo/$1" && ln -sfT "../usr/share/zoneinfo/$1" /etc/localtime"#
         let name = line(field, like: /\w[-+\w\/]*/, "the name of a time zone, such as Europe/Paris")
-        return name.map { [StageAction(field.path, script: script, [$0])] } ?? []
+        return name.map { [StageAction(field.path, script: script, [$0]).changing(["/etc/localtime"])] } ?? []
     }
 
     private mutating func ntp(_ field: FieldReader) -> [StageAction] {

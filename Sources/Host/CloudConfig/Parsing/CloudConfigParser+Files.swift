@@ -1,8 +1,10 @@
 import CorbelAPI
 
 extension CloudConfigParser {
-    /// Palette's packs spell `permissions` as `permission`.
-    private static let metadataKeys = ["path", "permissions", "permission", "owner", "group", "owner_string"]
+    /// Palette's packs spell `permissions` as `permission`, and Kairos' documentation `ownerstring` as `owner_string`.
+    private static let metadataKeys = [
+        "path", "permissions", "permission", "owner", "group", "ownerstring", "owner_string",
+    ]
 
     /// The directories in which hosts can create files; see `start-system`.
     private static let writable = [
@@ -106,8 +108,14 @@ extension CloudConfigParser {
 
     /// Returns the argument of chown(1); empty if the item names no owner.
     private mutating func owner(_ item: FieldReader) -> String {
-        let field = item.child("owner_string").flatMap { $0.json == "" ? nil : $0 } ?? item.child("owner")
+        let named = ["ownerstring", "owner_string"].compactMap(item.child).first { $0.json != "" }
+        let field = named ?? item.child("owner")
         let user = line(field, like: /[-\w.]+(?::[-\w.]*)?/, "a user's name or number, or `user:group`") ?? ""
+        // yip takes the user's own group, and writes `group: 0` when none is set.
+        let hasGroup = item.child("group").map { $0.json != 0 } ?? false
+        if !hasGroup, item.json["ownerstring"] == .string(user), user.wholeMatch(of: /\D[^:]*/) != nil {
+            return user + ":"
+        }
         guard let group = line(item.child("group"), like: /[-\w.]+/, "a group's name or number"), !user.contains(":")
         else { return user }
         return "\(user):\(group)"

@@ -30,8 +30,12 @@ extension CloudConfigParser {
             }
         }
         for stage in StageName.allCases {
-            for item in stage.keys.flatMap({ stages.items($0, &errors) }) {
-                plan.stages[stage, default: []].append(step(item))
+            for field in stage.keys.compactMap(stages.child) {
+                guard field.json.arrayValue != nil else {
+                    field.wrongType("a list of steps, each of which begins with `-`", &errors)
+                    continue
+                }
+                for item in field.items(&errors) { plan.stages[stage, default: []].append(step(item)) }
             }
         }
         return plan
@@ -93,6 +97,15 @@ extension CloudConfigParser {
         return words.map(\.shellQuoted).joined(separator: " ")
     }
 
+    /// Palette's documentation writes `if: [ -f FILE ]` without quotes, which YAML reads as a list. Running that as a
+    /// test could invert it, since YAML takes the `!` of `[ ! -f FILE ]` for a tag.
+    private mutating func condition(_ field: FieldReader) -> StageAction? {
+        if field.json.arrayValue?.first?.stringValue?.hasPrefix("-") == true {
+            warn(field, "the step never runs: YAML reads this as a list; write '[ … ]' with quotes and spaces")
+        }
+        return command(field)
+    }
+
     private mutating func conditions(_ item: FieldReader) -> [StageStep.Condition] {
         var conditions: [StageStep.Condition] = []
         for (key, script) in Self.patterns {
@@ -100,7 +113,7 @@ extension CloudConfigParser {
             if (try? Regex(pattern)) == nil { refuse(field, "must be a regular expression") }
             conditions.append(.prints(StageAction(field.path, script: script), pattern: pattern))
         }
-        if let field = item.child("if"), let action = command(field) { conditions.append(.succeeds(action)) }
+        if let field = item.child("if"), let action = condition(field) { conditions.append(.succeeds(action)) }
         guard let files = item.child("if_files") else { return conditions }
         let scripts = [
             ("any", #"for path; do [ ! -e "$path" ] || exit 0; done; exit 1"#),

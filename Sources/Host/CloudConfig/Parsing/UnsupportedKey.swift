@@ -27,6 +27,10 @@ public struct UnsupportedKey: Sendable {
         ],
         refused: [
             "packages apt snap yum_repos zypper bundles": packages,
+            "kcrypt": "hosts use no key server; install.encrypted_partitions alone keeps the key in the TPM",
+            StageName.allCases.flatMap(\.keys).filter { $0 != "network" }.joined(separator: " "):
+                "a stage belongs below `stages`",
+            "amt": "hosts do not activate Intel AMT; Corbel switches servers through Redfish",
             "config_url": "hosts fetch no configuration; paste the document here",
             "ssh_import_id": SSHKey.advice,
             "password": "hosts have no default user; set the password under `users`",
@@ -35,6 +39,10 @@ public struct UnsupportedKey: Sendable {
             "network": "set the network in the host's site properties",
             "power_state": "Corbel reboots hosts one at a time, when an update needs it",
         ])
+
+    /// A bundle of Kairos can read any key of its document.
+    static let bundleSetting = UnsupportedKey(
+        isRefused: true, reason: "only a bundle could read it; deploy applications as packs of the profile")
 
     static let step = table(
         ignored: [
@@ -48,7 +56,10 @@ public struct UnsupportedKey: Sendable {
         ])
 
     static let user = table(
-        ignored: ["no_log_init": "useradd decides whether to reset the login records"],
+        ignored: [
+            "no_log_init": "useradd decides whether to reset the login records",
+            "passwordExpiry": "passwords do not expire; remove a password from the document to withdraw it",
+        ],
         refused: ["ssh_import_id": SSHKey.advice])
 
     static let file = table(

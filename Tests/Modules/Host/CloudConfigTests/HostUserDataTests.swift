@@ -59,6 +59,8 @@ struct HostUserDataTests {
         "A key without an effect has a warning",
         arguments: [
             ("stylus: {localUI: {port: 1}, includeTui: true}", "stylus.includeTui"),
+            ("stylus: {localUI: {login: {disableRateLimiting: true}}}", "stylus.localUI.login"),
+            ("stylus: {site: {name: $random}}", "stylus.site.name"),
             ("stylus: {site: {caCerts: [todo]}}", "stylus.site.caCerts[0]"),
             ("{stylus: {site: {name: a}}, corbel: {name: b}}", "stylus.site.name"),
             (

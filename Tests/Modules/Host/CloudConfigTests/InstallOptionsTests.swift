@@ -17,6 +17,7 @@ struct InstallOptionsTests {
         #expect(options.ending == .poweroff && options.warnings.isEmpty)
         #expect(try load(["device": "auto", "reboot": true]) == InstallOptions())
         #expect(try load(["reboot": false]).ending == .wait)
+        #expect(try load(["system.size": 4096]).slotSize == 4 << 30)
     }
 
     @Test("Encryption needs room for the bundle, and Secure Boot rules out unsigned arguments")

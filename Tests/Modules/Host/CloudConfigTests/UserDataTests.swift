@@ -57,10 +57,19 @@ struct UserDataTests {
         #expect(StageName.allCases.flatMap { fields(of: data.perBoot, $0) } == ["hostname", "bootcmd"])
     }
 
+    @Test("ownerstring replaces the numbers", arguments: [("", "0:0"), ("ops", "ops:"), ("ops:adm", "ops:adm")])
+    func readsOwner(text: String, owner: String) throws {
+        let file: JSONValue = ["path": "/etc/a", "owner": 0, "group": 0, "ownerstring": .string(text)]
+        let plain: JSONValue = ["path": "/etc/a", "owner": .string(owner)]
+        #expect(try UserData(Self.boot(["files": [file]])) == UserData(Self.boot(["files": [plain]])))
+    }
+
     private static let refused: [(JSONValue, String, String)] = [
         ("secret", "", "must be an object"),
         (["stages": ["bot": []]], ".stages.bot", "the stages are rootfs"),
         (["stages": ["boot": "secret"]], ".stages.boot", "must be a list"),
+        (["stages": ["boot": ["name": "secret"]]], ".stages.boot", "a list of steps"),
+        (["boot.after": []], ".boot.after", "below `stages`"), (["kcrypt": [:]], ".kcrypt", "no key server"),
         (boot(["command": []]), ".stages.boot[0].command", "did you mean commands?"),
         (boot(["script": []]), ".stages.boot[0].script", "supported here"),
         (boot(["commands": [["a": "secret"]]]), ".stages.boot[0].commands[0]", "must be a string"),
@@ -105,6 +114,7 @@ struct UserDataTests {
         (["write_files": [["path": "/usr/local/bin/secret"]]], "write_files[0].path: the step fails unless"),
         (["stages": ["kairos-install.pre": []]], "stages.kairos-install.pre: has no effect"),
         (boot(["layout": [:]]), "stages.boot[0].layout: has no effect"),
+        (boot(["if": ["-f secret"], "commands": ["a"]]), "stages.boot[0].if: the step never runs"),
         (boot(["if": "secret"]), "stages.boot[0]: the step does nothing"),
         (boot(["commands": ["echo '{{ .secret }}'"]]), "stages.boot[0].commands[0]: `{{ … }}` stays"),
     ]
