@@ -256,7 +256,7 @@ let package = Package(
                 logging,
             ]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Etcd", "Distributions", "HostStateMachine"]),
-        module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
+        module("Host/Distributions", ["CorbelAPI", "APIMachinery", "HostStateMachine"]),
         module(
             "Host/HostAgent",
             [

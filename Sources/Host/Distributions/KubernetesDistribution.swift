@@ -43,8 +43,8 @@ public protocol KubernetesDistribution: Sendable {
     /// Returns the problems that every host would report, so that they are known before the first one starts. The
     /// fields are `kubernetesVersion` and those of the Kubernetes layer below `values`.
     func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError]
-    /// Checks the values of the Kubernetes layer against what its programs accept; `nil` if the distribution cannot.
-    func review(_ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema) -> SettingsReview?
+    /// Checks the values of the Kubernetes layer against what its programs accept.
+    func review(_ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema) -> SettingsReview
 
     /// Returns the changes of the Kubernetes layer's values that would break a running cluster.
     func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError]
@@ -57,6 +57,8 @@ public protocol KubernetesDistribution: Sendable {
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int>
     /// Whether the distribution installs kube-proxy, given the values of the Kubernetes layer.
     func installsKubeProxy(values: JSONValue) -> Bool
+    /// Returns what the distribution installs with these values, and a layer could bring too.
+    func addOns(values: JSONValue) -> BuiltInAddOns
     /// The values of the Kubernetes layer that hosts read, by dotted path. A path covers the values below it, and the
     /// first path that covers a value decides.
     var valueUses: [(path: String, use: ValueUse)] { get }
@@ -132,6 +134,5 @@ extension KubernetesDistribution {
 
     public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
 
-    public func review(_: JSONValue, ofKubernetes _: String, against _: ProgramSchema) -> SettingsReview? { nil }
     public func containerImages(defaults: [String], values: JSONValue) -> [String] { defaults }
 }

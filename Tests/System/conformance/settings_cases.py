@@ -125,6 +125,27 @@ FLAGS = {
     """,
     "kubelet": """
         max-pods=250
+        max-pods=-1
+        node-labels=shop=bakery,node.kubernetes.io/pool=gpu,topology.kubernetes.io/zone=a
+        node-labels=node-role.kubernetes.io/worker=
+        node-labels=node-restriction.kubernetes.io/pci=true
+        node_labels=shop.k8s.io/a=b
+        node-labels=shop
+        node-labels=shop=a/b
+        node-labels=-shop=a
+        register-with-taints=shop=bakery:NoSchedule,quiet:PreferNoSchedule
+        register-with-taints=shop:Never
+        register-with-taints=shop=a=b:NoSchedule
+        image-gc-high-threshold=70
+        image-gc-high-threshold=70 image-gc-low-threshold=50
+        container-log-max-files=1
+        enforce-node-allocatable=pods,kube-reserved
+        eviction-hard=memory.available<5%
+        eviction-hard=memory.available=5%
+        kube-reserved=cpu
+        oom-score-adj=-2000
+        reserved-cpus=0
+        reserved-cpus=first
         max-pods=many
         container-runtime=remote
         network-plugin=cni

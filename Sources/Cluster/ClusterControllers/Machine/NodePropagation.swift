@@ -1,5 +1,6 @@
 import APIMachinery
 import CorbelAPI
+import Distributions
 
 /// Propagates a pool's labels and taints to a Node that has joined. A `NoExecute` taint would delete pods regardless
 /// of their budgets, so it waits until a `DisruptionRequest` has evicted them.

@@ -1,5 +1,6 @@
 public import CorbelAPI
 import Disruption
+import Distributions
 
 /// Rules for a cluster's pools that go beyond the schema. The API server rejects violations; the reconciler checks
 /// again, because an object may be older than a rule.
@@ -30,7 +31,8 @@ public enum PoolValidation {
             return .invalid(
                 "spec.pools[\(index)].name", .string(pool.name),
                 "must stay \(former.name), the pool of the hosts \(former.hosts.joined(separator: ", ")): a pool "
-                    + "cannot be renamed. For another name, add a pool and move the hosts to it one at a time")
+                    + "cannot be renamed. For another name, add a pool and move the hosts to it one at a time"
+                    + ", which resets them and loses their local volumes")
         }
     }
 

@@ -14,9 +14,12 @@ enum FixedRule {
     static let joining = ImpactRule(
         "joining", .serviceRestart,
         "a value that hosts use only when they join: kubelet restarts host by host, but nodes keep the old value")
-    static let creating = ImpactRule(
-        "creating", .serviceRestart,
-        "a value that is used only to create a cluster: kubelet restarts host by host, but the value has no effect")
+    static let certificateNames = ImpactRule(
+        "certificate-names", .serviceRestart,
+        "the names in a certificate: the control-plane hosts issue it again, and kubelet restarts host by host")
+    static let certificateRenewal = ImpactRule(
+        "certificate-renewal", .serviceRestart,
+        "it applies to each certificate from its next renewal on: kubelet restarts host by host")
     static let clusterValue = ImpactRule(
         "k8s:cluster.*", .serviceRestart,
         "a value below cluster that hosts do not use: kubelet restarts host by host, but the value has no effect")
@@ -49,7 +52,25 @@ enum FixedRule {
     static let configuration = ImpactRule(
         "configuration", .workloadRollout, "a ConfigMap or a Secret: the pods of all layers that read it restart")
     static let objectDeleted = ImpactRule(
-        "object-deleted", .workloadRollout, "an object that the layer no longer has: it is deleted")
+        "object-deleted", .workloadRollout,
+        "an object that the layer no longer has: it is deleted if the layer is known to have created it, and it "
+            + "holds no volume")
+    static let objectAmended = ImpactRule(
+        "object-amended", .workloadRollout,
+        "an object that existed before the layer: it stays, and gets its earlier values back unless it is a "
+            + "CustomResourceDefinition or uses a volume")
+    static let addOnDeleted = ImpactRule(
+        "add-on-deleted", .workloadRollout, "a part of a cluster add-on that the layer has created: it is deleted")
+    static let originUnknown = ImpactRule(
+        "origin-unknown", .workloadRollout,
+        "an object that the layer may not have created: it stays until you delete it; if it is a workload, the "
+            + "layer's deletion hooks do not run")
+    static let volumeKept = ImpactRule(
+        "volume-kept", .noOp, "deleting it would delete the data of a volume: it stays until you delete it")
+    static let volumeSize = ImpactRule(
+        "volume-size", .workloadRollout,
+        "another size of a volume: PersistentVolumeClaims expand if their StorageClass allows it, and never shrink; "
+            + "a StatefulSet is replaced without its pods")
     static let objectInUse = ImpactRule(
         "object-in-use", .noOp, "an object that a layer or the cluster needs: it stays")
     static let objectKept = ImpactRule(

@@ -18,12 +18,14 @@ enum ImpactTable {
         (
             "stages.reconcile",
             ImpactRule(
-                "os:stages.reconcile.*", .configReload, "a stage that runs regularly: hosts run it, nothing restarts")
+                "os:stages.reconcile.*", .configReload,
+                "a stage that runs regularly: hosts run it, nothing restarts; commands are never undone")
         ),
         (
             "stages",
             ImpactRule(
-                "os:stages.*", .reboot, "a stage other than reconcile: hosts are drained and reboot one by one")
+                "os:stages.*", .reboot,
+                "a stage other than reconcile: hosts are drained and reboot one by one; commands are never undone")
         ),
     ]
 
@@ -47,8 +49,9 @@ enum ImpactTable {
             return covers("cluster", path) ? FixedRule.clusterValue : FixedRule.unused
         }
         return switch row.use {
-        case .clusterCreation: FixedRule.creating
         case .join: FixedRule.joining
+        case .certificateNames: FixedRule.certificateNames
+        case .certificateRenewal: FixedRule.certificateRenewal
         case .reconfiguration:
             ImpactRule(
                 "k8s:\(row.path).*", .serviceRestart,

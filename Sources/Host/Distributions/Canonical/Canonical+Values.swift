@@ -111,7 +111,35 @@ extension Canonical {
         let path = [Self.argumentKey(of: "kube-apiserver")]
         let flag = "--" + Hardening.encryptionFlag
         let encryption = Hardening.encryptionProblems(at: path, changing: old, to: new) { $0[flag] }
-        return domainProblems(at: ["cluster-config", "dns", "cluster-domain"], changing: old, to: new) + encryption
+        let domain = domainProblems(at: ["cluster-config", "dns", "cluster-domain"], changing: old, to: new)
+        guard domain.isEmpty else { return domain + encryption }
+        return encryption + FixedSetting.problems(changing: fixedSettings(old), to: fixedSettings(new))
+    }
+
+    func review(_ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema) -> SettingsReview {
+        var review = SettingsReview(against: schema, ofKubernetes: version)
+        let path = "cluster.config.\(Self.argumentKey(of: "kubelet"))"
+        // This kubelet may set the labels of roles, as k8sd's own arguments do.
+        let flags = KubeletFlags(givenArguments(of: "kubelet", in: values).filter { $0.name != "node-labels" })
+        review.check(kubelet: flags, at: path, over: [:], at: path)
+        return review
+    }
+
+    private func givenArguments(of program: String, in values: JSONValue) -> [(name: String, value: String)] {
+        (values["cluster", "config", Self.argumentKey(of: program)]?.objectValue ?? [:]).compactMap { name, value in
+            value.argumentText.map { (String(name.drop { $0 == "-" }), $0) }
+        }
+    }
+
+    private func fixedSettings(_ values: JSONValue) -> [FixedSetting] {
+        let programs: [(String, Hardening.Component)] = [
+            ("kube-apiserver", .apiServer), ("kube-controller-manager", .controllerManager), ("kubelet", .kubelet),
+        ]
+        let features = values["cluster", "config", "cluster-config"] ?? .null
+        return [FixedSetting(path: "cluster-config", value: features, reason: "only `k8s bootstrap` reads it")]
+            + programs.flatMap {
+                FixedSetting.all(of: $1, in: givenArguments(of: $0, in: values), at: Self.argumentKey(of: $0))
+            }
     }
 
     func installsKubeProxy(values: JSONValue) -> Bool { true }
@@ -125,7 +153,6 @@ extension Canonical {
         var uses = Self.components.map {
             (path: "cluster.config.\(Self.argumentKey(of: $0))", use: ValueUse.reconfiguration)
         }
-        uses.append(("cluster.config.cluster-config", .clusterCreation))
         uses.append(("cluster.config", .join))
         return uses
     }

@@ -15,7 +15,7 @@ extension Kubeadm {
     public func review(
         _ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema
     )
-        -> SettingsReview?
+        -> SettingsReview
     {
         var review = SettingsReview(against: schema, ofKubernetes: version)
         let (config, path) = (values["cluster", "config"] ?? [:], "cluster.config")
@@ -37,9 +37,7 @@ extension Kubeadm {
                 review.check(featureGate: gate, value == true, at: "\(path).\(key).featureGates")
             }
         }
-        let kubeletFlags = lists.filter { $0.1 == "kubelet" }.flatMap { Self.arguments(config[path: $0.0]) }.map(\.name)
-        review.check(
-            kubelet: config["kubeletConfiguration"] ?? [:], beside: kubeletFlags, at: "\(path).kubeletConfiguration")
+        review.checkKubelets(in: values)
         review.check(kubeadm: config, at: path)
         return review
     }
@@ -69,7 +67,7 @@ extension Kubeadm {
         return config
     }
 
-    fileprivate static func arguments(_ list: JSONValue?) -> [(name: String, value: String)] {
+    static func arguments(_ list: JSONValue?) -> [(name: String, value: String)] {
         (list?.arrayValue ?? []).compactMap { entry in
             entry["name"]?.stringValue.flatMap { name in entry["value"]?.stringValue.map { (name, $0) } }
         }
@@ -89,6 +87,26 @@ extension SettingsReview {
         "audit-log-maxage", "audit-log-maxbackup", "audit-log-maxsize", "max-mutating-requests-inflight",
         "max-requests-inflight", "min-request-timeout", "request-timeout",
     ]
+
+    fileprivate mutating func checkKubelets(in values: JSONValue) {
+        let config = values["cluster", "config", "kubeletConfiguration"] ?? [:]
+        let path = "cluster.config.kubeletConfiguration"
+        for document in ["initConfiguration", "joinConfiguration"] {
+            let registration = values["cluster", "config", document, "nodeRegistration"] ?? [:]
+            let place = "cluster.config.\(document).nodeRegistration"
+            let flags = KubeletFlags(Kubeadm.arguments(registration["kubeletExtraArgs"]))
+            check(kubelet: flags, at: "\(place).kubeletExtraArgs", over: config, at: path)
+            let taints = registration["taints"]?.arrayValue?.filter { $0.objectValue != nil } ?? []
+            check(taints: taints.map(KubeadmConfiguration.text(ofTaint:)), at: "\(place).taints")
+            for flag in ["hostname-override", "node-ip"] where !flags.items(of: flag).isEmpty {
+                warnings.append("\(place).kubeletExtraArgs.\(flag) has no effect: a node gets it from its EdgeHost")
+            }
+        }
+        let staged = KubeletFlags(inStages: values["stages"] ?? [:])
+        let place = "stages.KUBELET_EXTRA_ARGS"
+        for (name, value) in staged.arguments { check(flag: name, value, of: "kubelet", at: "\(place).\(name)") }
+        check(kubelet: staged, at: place, over: config, at: path)
+    }
 
     fileprivate mutating func check(kubeadm config: JSONValue, at path: String) {
         let (cluster, place) = (config["clusterConfiguration"] ?? [:], "\(path).clusterConfiguration")
@@ -110,12 +128,18 @@ extension SettingsReview {
             reject(.string(repository), at: "\(place).imageRepository", "a registry and a path, without a scheme")
         }
         for key in ["initConfiguration", "joinConfiguration"] {
+            if config[key, "dryRun"] == true { reject(true, at: "\(path).\(key).dryRun", "false, or no host starts") }
             let policies = ["Always", "IfNotPresent", "Never"]
             check(config, [key, "nodeRegistration", "imagePullPolicy"], isOneOf: policies, at: path)
+        }
+        if config["joinConfiguration", "controlPlane", "certificateKey"] != nil {
+            let detail = "control-plane hosts get the CAs from their site: remove it"
+            errors.append(.forbidden("\(path).joinConfiguration.controlPlane.certificateKey", detail))
         }
         check(config, ["kubeProxyConfiguration", "mode"], isOneOf: ["iptables", "ipvs", "nftables"], at: path)
         let flags = Dictionary(Kubeadm.arguments(cluster["apiServer", "extraArgs"]).map { ($0.name, $0.value) }) { $1 }
         check(apiServer: flags, at: "\(place).apiServer.extraArgs")
+        checkHazards(in: config, apiServer: flags, at: path)
         let kubelet = config["kubeletConfiguration"] ?? [:]
         guard flags["kubelet-certificate-authority"] != nil, kubelet["serverTLSBootstrap"] != true,
             kubelet["tlsCertFile"] == nil
@@ -123,6 +147,28 @@ extension SettingsReview {
         warnings.append(
             "with kubelet-certificate-authority, the API server refuses the certificates that kubelets sign, "
                 + "so `kubectl logs` and `exec` fail: remove the flag, or set kubeletConfiguration.serverTLSBootstrap")
+    }
+
+    /// Checks for settings with which the programs start, but the cluster does not work.
+    private mutating func checkHazards(in config: JSONValue, apiServer flags: [String: String], at path: String) {
+        let cluster = config["clusterConfiguration"] ?? [:]
+        for (name, value) in Kubeadm.arguments(cluster["etcd", "local", "extraArgs"])
+        where name == "force-new-cluster" && Self.boolean(value) != false {
+            let field = "\(path).clusterConfiguration.etcd.local.extraArgs.\(name)"
+            errors.append(.forbidden(field, "each member would form a cluster of its own: remove it"))
+        }
+        if flags["anonymous-auth"].flatMap({ Self.boolean($0) }) == false {
+            warnings.append("with anonymous-auth=false, the API server fails kubeadm's probes, and keeps restarting")
+        }
+        if let modes = flags["authorization-mode"],
+            !modes.contains("Node") || !modes.contains("RBAC") || modes.contains("AlwaysAllow")
+        {
+            warnings.append("authorization-mode is \(modes): hosts need Node and RBAC, and AlwaysAllow admits anybody")
+        }
+        let domain = cluster["networking", "dnsDomain"] ?? "cluster.local"
+        if let own = config["kubeletConfiguration", "clusterDomain"], own != domain {
+            warnings.append("kubelet's clusterDomain is \(own.encodedText), but CoreDNS serves \(domain.encodedText)")
+        }
     }
 
     private static func isDNSName(_ name: Substring) -> Bool {

@@ -154,10 +154,16 @@ struct KubeadmValues {
 
 extension Kubeadm {
     public var valueUses: [(path: String, use: ValueUse)] {
-        [
-            ("cluster.config.initConfiguration", .join), ("cluster.config.joinConfiguration", .join),
-            ("cluster.config.kubeProxyConfiguration", .clusterCreation), ("cluster.config", .reconfiguration),
-        ]
+        var uses: [(String, ValueUse)] = ["apiServer.certSANs", "etcd.local.serverCertSANs", "etcd.local.peerCertSANs"]
+            .map { ("clusterConfiguration.\($0)", .certificateNames) }
+        uses.append(("clusterConfiguration.certificateValidityPeriod", .certificateRenewal))
+        for document in ["initConfiguration", "joinConfiguration"] {
+            uses += [
+                ("\(document).nodeRegistration.kubeletExtraArgs", .reconfiguration),
+                ("\(document).patches", .reconfiguration), (document, .join),
+            ]
+        }
+        return uses.map { ("cluster.config.\($0)", $1) } + [("cluster.config", .reconfiguration)]
     }
 
     public var etcdVersionValue: [String]? {
@@ -178,7 +184,63 @@ extension Kubeadm {
             arguments.arrayValue?.last { $0["name"]?.stringValue == Hardening.encryptionFlag }?["value"]
         }
         return domainProblems(at: ["clusterConfiguration", "networking", "dnsDomain"], changing: old, to: new)
-            + encryption
+            + encryption + FixedSetting.problems(changing: Self.fixedSettings(old), to: Self.fixedSettings(new))
+            + Self.issuerProblems(changing: old, to: new)
+    }
+
+    /// The first issuer signs new tokens, and all are accepted.
+    private static func issuerProblems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
+        let path = ["cluster", "config", "clusterConfiguration"]
+        let domain = old[path: path]?["networking", "dnsDomain"]?.stringValue ?? "cluster.local"
+        let issuers = [old, new].map { values -> [String] in
+            let flags = arguments(values[path: path]?["apiServer", "extraArgs"])
+            let given = flags.filter { $0.name == "service-account-issuer" }.map(\.value)
+            return given.isEmpty ? ["https://kubernetes.default.svc.\(domain)"] : given
+        }
+        if issuers[1].contains(issuers[0][0]) { return [] }
+        let field = "values.\(path.joined(separator: ".")).apiServer.extraArgs.service-account-issuer"
+        let detail = "the tokens of running pods would stop working: repeat the flag with \(issuers[0][0]) for a day"
+        return [.invalid(field, JSONValue(issuers[1]), detail)]
+    }
+
+    private static func fixedSettings(_ values: JSONValue) -> [FixedSetting] {
+        let config = values["cluster", "config"] ?? [:]
+        func value(_ path: String) -> JSONValue? { config[path: path.split(separator: ".").map(String.init)] }
+        func field(_ path: String, default usual: JSONValue = .null, because reason: String) -> FixedSetting {
+            FixedSetting(path: path, value: value(path) ?? usual, reason: reason)
+        }
+        var settings = [
+            field("clusterConfiguration.encryptionAlgorithm", default: "RSA-2048", because: "its CAs have their keys"),
+            field("clusterConfiguration.caCertificateValidityPeriod", because: "its CAs are issued already"),
+        ]
+        let programs: [(String, Hardening.Component)] = [
+            ("apiServer", .apiServer), ("controllerManager", .controllerManager), ("etcd.local", .etcd),
+        ]
+        for (key, program) in programs {
+            let path = "clusterConfiguration.\(key).extraArgs"
+            settings += FixedSetting.all(of: program, in: arguments(value(path)), at: path)
+        }
+        for path in ["initConfiguration.nodeRegistration", "joinConfiguration.nodeRegistration"] {
+            let flags = "\(path).kubeletExtraArgs"
+            settings +=
+                FixedSetting.all(of: .kubelet, in: arguments(value(flags)), at: flags) + [
+                    field("\(path).taints", because: FixedSetting.registration),
+                    field("\(path).criSocket", because: FixedSetting.runningPods),
+                ]
+        }
+        return settings + [
+            field("kubeletConfiguration.registerWithTaints", default: [], because: FixedSetting.registration),
+            field("kubeletConfiguration.cgroupDriver", default: "systemd", because: FixedSetting.runningPods),
+            field("kubeletConfiguration.cgroupRoot", because: FixedSetting.runningPods),
+            field("kubeletConfiguration.cgroupsPerQOS", default: true, because: FixedSetting.runningPods),
+            field(
+                "kubeletConfiguration.staticPodPath", default: "/etc/kubernetes/manifests",
+                because: "etcd and the API server would stop"),
+            field(
+                "kubeletConfiguration.containerRuntimeEndpoint", default: "unix:///run/containerd/containerd.sock",
+                because: FixedSetting.runningPods),
+            field("kubeletConfiguration.providerID", because: FixedSetting.identity),
+        ]
     }
 
     public func installsKubeProxy(values: JSONValue) -> Bool {

@@ -129,7 +129,7 @@ extension Rancher {
     }
 
     /// A flag that may be repeated takes a list or a single value.
-    private static func list(_ value: JSONValue?) -> [String] {
+    static func list(_ value: JSONValue?) -> [String] {
         guard let value else { return [] }
         return (value.arrayValue ?? [value]).compactMap(\.argumentText)
     }
@@ -156,21 +156,40 @@ extension Rancher {
         return problems
     }
 
-    /// Running pods depend on these.
-    func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
-        let changed = ["cluster-dns", "cni"].filter { key in
-            let before = old["cluster", "config", key] ?? defaults[key]
-            let after = new["cluster", "config", key] ?? defaults[key]
-            return before != after
+    func review(_ values: JSONValue, ofKubernetes version: String, against schema: ProgramSchema) -> SettingsReview {
+        var review = SettingsReview(against: schema, ofKubernetes: version)
+        func items(_ key: String) -> [String] {
+            Self.list(values["cluster", "config", key]).flatMap { $0.split(separator: ",").map(String.init) }
         }
+        let path = "cluster.config.kubelet-arg"
+        let flags = KubeletFlags(Self.list(values["cluster", "config", "kubelet-arg"]).map(Self.parse))
+        review.check(kubelet: flags, at: path, over: [:], at: path)
+        review.check(labels: items("node-label"), at: "cluster.config.node-label")
+        review.check(taints: items("node-taint"), at: "cluster.config.node-taint")
+        return review
+    }
+
+    private func fixedSettings(_ values: JSONValue) -> [FixedSetting] {
+        let programs: [(String, Hardening.Component)] = [
+            (Self.apiServerKey, .apiServer), ("kube-controller-manager-arg", .controllerManager), ("etcd-arg", .etcd),
+            ("kubelet-arg", .kubelet),
+        ]
+        let config = values["cluster", "config"] ?? [:]
+        let taints = Self.list(config["node-taint"]).filter(KubeletFlags.isTaint).sorted()
+        return programs.flatMap { FixedSetting.all(of: $1, in: Self.list(config[$0]).map(Self.parse), at: $0) }
+            + [FixedSetting(path: "node-taint", value: JSONValue(taints), reason: FixedSetting.registration)]
+            + ["cluster-dns", "cni"].map {
+                FixedSetting(path: $0, value: config[$0] ?? defaults[$0] ?? .null, reason: "running pods depend on it")
+            }
+    }
+
+    func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
         let encryption = Hardening.encryptionProblems(at: [Self.apiServerKey], changing: old, to: new) { arguments in
             let found = Self.list(arguments).map(Self.parse).last { $0.name == Hardening.encryptionFlag }
             return found.map { JSONValue.string($0.value) }
         }
         return domainProblems(at: ["cluster-domain"], changing: old, to: new) + encryption
-            + changed.map {
-                FieldError.forbidden("values.cluster.config.\($0)", "cannot change in an existing cluster")
-            }
+            + FixedSetting.problems(changing: fixedSettings(old), to: fixedSettings(new))
     }
 
     func installsKubeProxy(values: JSONValue) -> Bool {

@@ -25,8 +25,35 @@ extension SettingsReview {
         "imagefs.inodesFree", "memory.available", "nodefs.available", "nodefs.inodesFree", "pid.available",
     ]
 
-    /// - Parameter flags: The names of kubelet's flags, which override its configuration.
-    mutating func check(kubelet config: JSONValue, beside flags: [String], at path: String) {
+    /// Checks the settings that are in effect. An error names the flag, if that is where the value comes from.
+    mutating func check(kubelet flags: KubeletFlags, at flagsPath: String, over config: JSONValue, at path: String) {
+        var own = SettingsReview(against: schema, ofKubernetes: version)
+        own.checkFields(of: flags.applied(to: config), at: path)
+        // Another file may have the rest.
+        if !flags.arguments.contains(where: { $0.name.hasPrefix("config") }) {
+            own.checkCombinations(in: flags.applied(to: config), at: path)
+        }
+        for index in own.errors.indices {
+            let field = own.errors[index].field.dropFirst(path.count + 1).prefix { $0 != "." }
+            if let flag = flags.flag(for: field) { own.errors[index].field = "\(flagsPath).\(flag)" }
+        }
+        own.check(labels: flags.items(of: "node-labels"), at: "\(flagsPath).node-labels")
+        own.check(taints: flags.items(of: "register-with-taints"), at: "\(flagsPath).register-with-taints")
+        errors += own.errors.filter { !errors.contains($0) }
+        warnings += own.warnings.filter { !warnings.contains($0) }
+    }
+
+    mutating func check(labels: [String], at path: String) {
+        errors += labels.flatMap { KubeletFlags.problems(ofLabel: $0, at: path) }
+    }
+
+    mutating func check(taints: [String], at path: String) {
+        for taint in taints where !KubeletFlags.isTaint(taint) {
+            reject(.string(taint), at: path, "a valid label with the effect NoSchedule, PreferNoSchedule or NoExecute")
+        }
+    }
+
+    private mutating func checkFields(of config: JSONValue, at path: String) {
         for (fields, allowed) in Self.kubeletRanges {
             for field in fields {
                 guard let number = config[field]?.intValue, !allowed.contains(number) else { continue }
@@ -51,9 +78,14 @@ extension SettingsReview {
                 "\(path).serverTLSBootstrap is set: `kubectl logs` and `exec` fail until the kubelets' certificate "
                     + "requests are approved, so add a layer that does that, such as kubelet-csr-approver")
         }
-        let overriding = ["image-gc", "reserved-cgroup", "enforce-node-allocatable", "serialize-image-pulls"]
-        if !flags.contains(where: { flag in flag.hasPrefix("config") || overriding.contains { flag.contains($0) } }) {
-            checkCombinations(in: config, at: path)
+        let taints = config["registerWithTaints"]?.arrayValue?.filter { $0.objectValue != nil } ?? []
+        check(taints: taints.map(KubeadmConfiguration.text(ofTaint:)), at: "\(path).registerWithTaints")
+        if let size = config["containerLogMaxSize"]?.stringValue, !size.isEmpty, !Self.isQuantity(size) {
+            reject(.string(size), at: "\(path).containerLogMaxSize", "a quantity such as 10Mi")
+        }
+        if let cpus = config["reservedSystemCPUs"]?.stringValue, cpus.wholeMatch(of: /(?:\d+(?:-\d+)?(?:,|$))*/) == nil
+        {
+            reject(.string(cpus), at: "\(path).reservedSystemCPUs", "a list of CPUs, such as 0-1,4")
         }
     }
 

@@ -23,7 +23,7 @@ public struct SettingsReview: Sendable {
     mutating func check(flag given: String, _ value: String, of program: String, at path: String) {
         let name = given.replacing("_", with: "-")
         if name == "feature-gates" { return check(featureGates: value, at: path) }
-        guard let flags = schema.flags[program] else {
+        guard let flags = name.hasPrefix("-") ? [:] : schema.flags[program] else {
             let plugins = name.hasSuffix("-admission-plugins") ? " with \(value)" : ""
             return unchecked.append("the flag \(name) of \(program)\(plugins)")
         }

@@ -42,7 +42,7 @@ struct UpgradeBehaviourTests {
         ]
         let cluster = [
             "{config: {kubeletConfiguration: {maxPods: 10X}}}", "{config: {kubeProxyConfiguration: {oomScoreAdj: X}}}",
-            "{config: {joinConfiguration: {nodeRegistration: {criSocket: aX}}}}", "{a: X}",
+            "{config: {joinConfiguration: {nodeRegistration: {ignorePreflightErrors: [aX]}}}}", "{a: X}",
         ]
         cells += cluster.map { Cell(layer: .k8s, values: "cluster: \($0)", impact: .serviceRestart) }
         for stage in stages {
