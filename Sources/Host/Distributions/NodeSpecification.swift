@@ -16,6 +16,8 @@ public struct NodeSpecification: Sendable, Hashable {
     public var role: HostPool.Role
     /// Whether this control-plane host runs only a member of the datastore.
     public var isWitness = false
+    /// Whether the host initializes the cluster, or has done so.
+    public var isFirst = false
     /// The version without a leading `v`.
     public var kubernetesVersion: String
     /// The name or address at which clients reach the API server.

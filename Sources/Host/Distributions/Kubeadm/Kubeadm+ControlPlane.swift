@@ -16,8 +16,7 @@ extension Kubeadm {
     /// feature gate for example. `kubeadm upgrade` writes it last, but first needs an API server, which needs kubelet.
     ///
     /// A worker does not need this: its API servers run on other hosts, and a rollback restores its previous
-    /// configuration. Nor could it run the steps: kubeadm treats a CA without a key as external, and then fails because
-    /// the control plane's certificates are missing.
+    /// configuration.
     func startControlPlane(_ node: NodeSpecification) throws -> [HostStep] {
         let start = HostStep(
             "start kubelet with its configuration",

@@ -44,6 +44,16 @@ extension Kubeadm {
             }
         }
     }
+
+    /// Removes Corbel's patches from the directories that the applied configuration names, and the new one does not.
+    var removeFormerPatches: HostStep {
+        let script = #"""
+            sed -n 's/.*"directory": "\(.*\)".*/\1/p' \#(Self.appliedPath) | while read -r path; do
+                grep -qF "\"$path\"" \#(Self.configurationPath) || rm -f "$path"/*-corbel+strategic.json
+            done
+            """#
+        return HostStep("remove former patches", .shell(script, timeout: HostStep.commandTimeout), mayFail: true)
+    }
 }
 
 extension KubeadmValues {

@@ -2,8 +2,8 @@ import CorbelAPI
 public import HostStateMachine
 
 /// Moves a running node to another version or another configuration, both with `kubeadm upgrade`. It restarts the
-/// static pods that change, and restores those that fail to start. kubelet keeps the arguments (`nodeRegistration`)
-/// with which the host joined, as long as it starts with them.
+/// static pods that change, and restores those that fail to start. `Kubeadm+Convergence.swift` has the steps for
+/// what it leaves as it is.
 extension Kubeadm {
     public func upgrade(
         _ node: NodeSpecification, from current: String, isFirst: Bool, restartsNode: Bool = true
@@ -23,7 +23,10 @@ extension Kubeadm {
             first.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.stepTimeout)))
         }
         let words = applies ? ["apply", "--yes", "v\(node.kubernetesVersion)"] : ["node"]
-        return try files(node) + apply(node, by: words, after: first, restartsNode: restartsNode) + ready(node)
+        var run = [try runUpgrade(node, words)]
+        if node.runsAPIServer { run = [checkRoomForEtcdCopy, try invalidate(.etcd, node)] + run + [waitForEtcd(node)] }
+        let steps = first + prepareUpgrade(node) + run
+        return try files(node) + apply(node, by: steps, restartsNode: restartsNode) + ready(node)
     }
 
     public func confirmVersion(_ node: NodeSpecification) -> [HostStep] {
@@ -34,8 +37,11 @@ extension Kubeadm {
         // An agent that starts during an upgrade renders the previous configuration, and leaves the rest to the
         // upgrade.
         let hasTargetVersion = HostCondition.hasVersion(program: "kubelet", version: node.kubernetesVersion)
+        let steps =
+            try apply(node, by: reconfigure(node), restartsNode: restartsNode)
+            + configureKubeProxy(node)
         return try files(node)
-            + reconfigure(node, restartsNode: restartsNode).map { step in
+            + steps.map { step in
                 var step = step
                 step.onlyIf.append(hasTargetVersion)
                 return step
@@ -51,10 +57,8 @@ extension Kubeadm {
         var restart = restartKubelet
         restart.unless = [isUp]
         let isApplied = try isApplied(node)
-        let steps =
-            try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + applyEtcdQuota(node) + [
-                sync, restart, wait,
-            ]
+        var steps = try beginChange(node) + [invalidate(.etcd, node)] + startControlPlane(node)
+        steps += try repairControlPlane(node) + applyEtcdQuota(node) + [sync, restart, wait]
         return try files(node)
             + steps.map { step in
                 var step = step
@@ -65,26 +69,23 @@ extension Kubeadm {
             }
     }
 
-    private func reconfigure(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
-        guard node.role == .controlPlane else {
-            return try restoreKubelet(node, restartsNode: restartsNode)
-                + apply(node, by: ["node"], restartsNode: restartsNode)
-        }
-        let changesEtcd = try KubeadmValues(node).clusterConfiguration["etcd", "local"] != nil
-        let etcd = HostStep(
+    /// Returns the steps that give the static pods their configuration.
+    private func reconfigure(_ node: NodeSpecification) throws -> [HostStep] {
+        guard node.role == .controlPlane else { return [] }
+        var steps = try startControlPlane(node) + repairControlPlane(node)
+        if node.isWitness { return steps + renderWitnessEtcd(node, onlyIf: Self.canRenderEtcd) }
+        let keepsEtcd = [HostCondition.fileIs(try record(of: .etcd, node))]
+        let quorum = HostStep(
             "wait until etcd keeps its quorum without this member",
-            .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout),
-            unless: try isApplied(node))
-        var first = try startControlPlane(node) + repairControlPlane(node)
-        if node.isWitness {
-            first += renderWitnessEtcd(node, onlyIf: Self.canRenderEtcd)
-            return try apply(node, by: ["node"], after: first, restartsNode: restartsNode)
-        }
-        if changesEtcd { first += pointKubelet(at: node.balancer) }
+            .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout))
+        steps += ([quorum] + pointKubelet(at: node.balancer)).skipped(if: keepsEtcd)
         // The configuration that is being replaced may be what keeps the API server from reaching kubelet.
-        first += waitForControlPlane(node, requiresMirrorPods: false)
-        let words = ["node", "--certificate-renewal=false", "--etcd-upgrade=\(changesEtcd)"]
-        return try (changesEtcd ? [etcd] : []) + apply(node, by: words, after: first, restartsNode: restartsNode)
+        steps += waitForControlPlane(node, requiresMirrorPods: false)
+        let words = ["node", "--certificate-renewal=false"]
+        var withoutEtcd = try runUpgrade(node, words + ["--etcd-upgrade=false"])
+        withoutEtcd.onlyIf = keepsEtcd
+        let withEtcd = try [checkRoomForEtcdCopy, invalidate(.etcd, node), runUpgrade(node, words), waitForEtcd(node)]
+        return steps + prepareUpgrade(node) + [withoutEtcd] + withEtcd.skipped(if: keepsEtcd)
     }
 
     public func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan {
@@ -122,39 +123,31 @@ extension Kubeadm {
         ]
     }
 
-    /// Runs `kubeadm upgrade` with these arguments, unless it has already completed with this exact configuration.
-    ///
-    /// - Parameter first: The steps that make this host ready for kubeadm.
-    private func apply(
-        _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsNode: Bool
-    ) throws -> [HostStep] {
-        let isControlPlane = node.runsAPIServer
-        let values = try KubeadmValues(node)
-        let options = (isControlPlane ? ["--patches=\(values.initPatches)"] : []) + values.ignoringErrorsInUpgrades
-        var steps = [clearApplied] + first
-        steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
-        if isControlPlane { steps.append(publish) }
+    /// Runs the steps and configures kubelet, unless that has already completed with this exact configuration.
+    private func apply(_ node: NodeSpecification, by middle: [HostStep], restartsNode: Bool) throws -> [HostStep] {
+        var steps = try beginChange(node) + middle + renderKubelet(node) + [installKubeletFiles]
+        steps += try removeFormerPolicies(node) + removeRendered
+        // kubeadm only waits until the new API server's pod runs.
+        if node.runsAPIServer { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
+        if restartsNode { steps.append(restartKubelet) }
+        return try steps.skipped(if: isApplied(node)) + recordApplied(node)
+    }
+
+    /// Returns the steps that every `kubeadm upgrade` needs first.
+    private func prepareUpgrade(_ node: NodeSpecification) -> [HostStep] {
+        let wait = HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout))
         // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the API server is ready, the
         // older ones are no longer needed.
-        steps.append(HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")))
-        let changesEtcd = isControlPlane && !words.contains("--etcd-upgrade=false")
-        if changesEtcd { steps.append(checkRoomForEtcdCopy) }
-        steps.append(
-            HostStep(
-                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + options, timeout: Self.imagePullTimeout),
-                clusterErrors: Self.clusterChecks, startErrors: Self.etcdErrors))
-        steps += try removeFormerPolicies(node)
-        if changesEtcd { steps.append(waitForEtcd(node)) }
-        // kubeadm only waits until the new API server's pod runs.
-        if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
-        if restartsNode { steps.append(restartKubelet) }
-        let isApplied = try isApplied(node)
-        return steps.map { step in
-            var step = step
-            // First, since it is the quickest to check.
-            step.unless.insert(contentsOf: isApplied, at: 0)
-            return step
-        } + (try recordApplied(node))
+        let remove = HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp"))
+        return [wait] + (node.runsAPIServer ? [publish] : []) + [remove]
+    }
+
+    private func runUpgrade(_ node: NodeSpecification, _ words: [String]) throws -> HostStep {
+        let values = try KubeadmValues(node)
+        let options = (node.runsAPIServer ? ["--patches=\(values.initPatches)"] : []) + values.ignoringErrorsInUpgrades
+        return HostStep(
+            "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + options, timeout: Self.imagePullTimeout),
+            clusterErrors: Self.clusterChecks, startErrors: Self.etcdErrors)
     }
 
     /// On a full disk, kubeadm's copy would use up the reserved blocks on which etcd still runs.
@@ -199,7 +192,10 @@ extension Kubeadm {
     /// kubelet refuses to start if it finds the state of another CPU or memory policy than the configured one
     /// (https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/).
     func removeFormerPolicies(_ node: NodeSpecification) throws -> [HostStep] {
-        let configuration = try KubeadmValues(node).kubeletConfiguration
+        let values = try KubeadmValues(node)
+        let document = node.isFirst ? values.initConfiguration : values.joinConfiguration
+        let flags = KubeletFlags(Self.arguments(document["nodeRegistration", "kubeletExtraArgs"]))
+        let configuration = flags.applied(to: values.kubeletConfiguration)
         return [("cpu", "none"), ("memory", "None")].map { manager, defaultValue in
             let policy = configuration["\(manager)ManagerPolicy"]?.stringValue ?? defaultValue
             let state = "/var/lib/kubelet/\(manager)_manager_state"
@@ -210,14 +206,14 @@ extension Kubeadm {
     }
 
     /// `kubelet --version` reports the installed program, not the running one, so kubelet restarts in any case.
-    private var restartKubelet: HostStep { HostStep("restart kubelet", .restartService(Self.kubeletService)) }
+    var restartKubelet: HostStep { HostStep("restart kubelet", .restartService(Self.kubeletService)) }
 }
 
 /// The record of the configuration with which kubeadm has completed. It is absent while kubeadm applies another one, so
 /// that an interrupted change is applied again, forward or back.
 extension Kubeadm {
-    private func applied(_ node: NodeSpecification, closesWatches: Bool = true) throws -> HostFile {
-        var file = try configuration(node, closesWatches: closesWatches)
+    private func applied(_ node: NodeSpecification, isLegacy: Bool = false) throws -> HostFile {
+        var file = try configuration(node, isLegacy: isLegacy)
         file.path = Self.appliedPath
         return file
     }
@@ -228,21 +224,22 @@ extension Kubeadm {
     /// gets the newer argument with the next change of Kubernetes.
     private func isApplied(_ node: NodeSpecification) throws -> [HostCondition] {
         let current = try applied(node)
-        let earlier = try applied(node, closesWatches: false)
+        let earlier = try applied(node, isLegacy: true)
         return [.fileIs(current)] + (earlier == current ? [] : [.fileIs(earlier)])
     }
 
     func recordApplied(_ node: NodeSpecification) throws -> [HostStep] {
-        var sync = sync
-        sync.unless = [.fileExists(Self.appliedPath)]
-        let applied = try applied(node)
-        let record = HostStep(
-            "record that the configuration is applied", .writeFile(applied), unless: [.fileExists(Self.appliedPath)])
-        let save = HostStep(
-            "save kubelet's configuration",
-            .concatenate([Self.kubeletConfiguration], into: try savedKubeletConfiguration(node)),
-            onlyIf: [.fileIs(applied)], unless: [.fileExists(try savedKubeletConfiguration(node))], mayFail: true)
-        return [sync, record] + (node.role == .worker ? [save] : [])
+        let parts = try (node.role == .controlPlane ? [Part.etcd, .certificates] : []).map { try confirm($0, node) }
+        let record = HostStep("record that the configuration is applied", .writeFile(try applied(node)))
+        return try ([sync] + parts + [record]).skipped(if: [.fileExists(Self.appliedPath)])
+            + (node.role == .controlPlane ? [Part.etcd, .kubeProxy] : [.kubeProxy]).map { try adopt($0, node) }
+    }
+
+    /// Comes before any step that changes the node. It needs neither kubelet nor an API server.
+    private func beginChange(_ node: NodeSpecification) throws -> [HostStep] {
+        let steps = try [clearApplied, adopt(.kubeProxy, node), invalidate(.kubeProxy, node)]
+        guard node.role == .controlPlane else { return steps }
+        return try [removeFormerPatches] + steps + issueServerCertificates(node)
     }
 
     /// kubeadm does not sync what it writes.
@@ -250,32 +247,5 @@ extension Kubeadm {
 
     private var clearApplied: HostStep {
         HostStep("record that the configuration is changing", .remove(path: Self.appliedPath))
-    }
-}
-
-/// A worker saves kubelet's configuration for every kubeadm configuration that it has applied. kubeadm fetches it from
-/// the cluster, and the control plane is upgraded first, so a worker that rolls back would get the next revision's. The
-/// files are small, and a reset removes them.
-extension Kubeadm {
-    private static let kubeletConfiguration = "/var/lib/kubelet/config.yaml"
-
-    private func savedKubeletConfiguration(_ node: NodeSpecification) throws -> String {
-        let name = String(StableHash.of(try configuration(node).content), radix: 16)
-        return "\(Self.stateDirectory)/kubelet-\(name).yaml"
-    }
-
-    /// Restores kubelet's configuration from the host's own copy, if there is one. kubeadm then has nothing left to do.
-    private func restoreKubelet(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
-        let saved = try savedKubeletConfiguration(node)
-        let isApplied = try isApplied(node)
-        let restore = HostStep(
-            "restore kubelet's configuration", .concatenate([saved], into: Self.kubeletConfiguration))
-        let steps = try [clearApplied, restore] + removeFormerPolicies(node) + (restartsNode ? [restartKubelet] : [])
-        return try (steps + recordApplied(node)).map { step in
-            var step = step
-            step.onlyIf.append(.fileExists(saved))
-            step.unless += isApplied
-            return step
-        }
     }
 }

@@ -30,16 +30,20 @@ public struct Kubeadm: KubernetesDistribution {
     ///
     /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields.
     public func configuration(_ node: NodeSpecification) throws -> HostFile {
-        try configuration(node, closesWatches: true)
+        try configuration(node, isLegacy: false)
     }
 
-    func configuration(_ node: NodeSpecification, closesWatches: Bool) throws -> HostFile {
+    func configuration(_ node: NodeSpecification, isLegacy: Bool) throws -> HostFile {
         let values = try KubeadmValues(node).hardened
-        var documents = KubeadmConfiguration(node: node, values: values, closesWatches: closesWatches).documents
-        if KubeadmV1beta3.applies(to: node.kubernetesVersion) { documents = KubeadmV1beta3.converted(documents) }
+        let documents = KubeadmConfiguration(node: node, values: values, isLegacy: isLegacy).documents
+        return Self.file(at: Self.configurationPath, with: documents, for: node)
+    }
+
+    static func file(at path: String, with given: [JSONValue], for node: NodeSpecification) -> HostFile {
+        let documents = KubeadmV1beta3.applies(to: node.kubernetesVersion) ? KubeadmV1beta3.converted(given) : given
         // kubeadm reads JSON as YAML, with `---` between documents.
         let text = documents.map(\.prettyText).joined(separator: "\n---\n") + "\n"
-        return HostFile(path: Self.configurationPath, text: text, mode: 0o600)
+        return HostFile(path: path, text: text, mode: 0o600)
     }
 
     public func initialize(_ node: NodeSpecification) throws -> [HostStep] {
@@ -90,13 +94,15 @@ public struct Kubeadm: KubernetesDistribution {
     }
 
     public func join(_ node: NodeSpecification) throws -> [HostStep] {
-        try files(node) + markWitness(node) + [
+        let joining = [
             HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)),
             // kubeadm does not continue an interrupted join. It fails, and the host is reset and joins again.
             HostStep(
                 "join the cluster", kubeadm("join", timeout: Self.imagePullTimeout),
                 unless: [.fileExists(Self.appliedPath)]),
-        ] + keepOnlyEtcd(node) + recordApplied(node) + ready(node)
+        ]
+        return try files(node) + markWitness(node) + joining + adjustJoinedKubelet(node) + keepOnlyEtcd(node)
+            + recordApplied(node) + ready(node)
     }
 
     public func reset(_ node: NodeSpecification) -> [HostStep] {

@@ -7,8 +7,8 @@ import CorbelAPI
 struct KubeadmConfiguration {
     var node: NodeSpecification
     var values: KubeadmValues
-    /// Whether the API server closes its watches when it stops. Otherwise it waits until it is killed.
-    var closesWatches = true
+    /// Whether to leave out the arguments of the API server and of kubelet that Corbel 0.1 did not write.
+    var isLegacy = false
 
     static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
     /// The API server's argument for the CAs whose client certificates it accepts.
@@ -23,6 +23,20 @@ struct KubeadmConfiguration {
     var documents: [JSONValue] {
         [clusterConfiguration, initConfiguration, joinConfiguration, kubeletConfiguration, kubeProxyConfiguration]
             .compactMap { $0 }
+    }
+
+    /// Returns documents with which phases of `kubeadm init` render this host's files, even if it has joined instead.
+    ///
+    /// - Parameter directory: Takes the place of the directory of the certificates. There, kubeadm would keep existing
+    ///   ones, and would treat a worker's CA, which has no key, as external.
+    func documents(withCertificatesIn directory: String) -> [JSONValue] {
+        var own = initConfiguration
+        if !node.isFirst {
+            for key in ["nodeRegistration", "patches"] { own[key] = joinConfiguration[key] }
+        }
+        let ca: JSONValue = ["authentication": ["x509": ["clientCAFile": .string(Kubeadm.clusterCA)]]]
+        let cluster = clusterConfiguration.overlaid(with: ["certificatesDir": .string(directory)])
+        return [cluster, own, ca.overlaid(with: kubeletConfiguration)]
     }
 
     private var clusterConfiguration: JSONValue {
@@ -48,7 +62,7 @@ struct KubeadmConfiguration {
     private var apiServerArguments: [JSONValue] {
         let given = values.clusterConfiguration["apiServer", "extraArgs"]?.arrayValue ?? []
         var arguments = given + [["name": .string(Self.portSharingFlag), "value": "true"]]
-        if closesWatches, node.runsAPIServer, SemanticVersion(node.kubernetesVersion)?.minor ?? 0 >= 27,
+        if !isLegacy, node.runsAPIServer, SemanticVersion(node.kubernetesVersion)?.minor ?? 0 >= 27,
             !given.contains(where: { $0["name"] == Self.watchGracePeriodFlag })
         {
             arguments.insert(["name": Self.watchGracePeriodFlag, "value": "2s"], at: 0)
@@ -60,7 +74,7 @@ struct KubeadmConfiguration {
     }
 
     /// The names in the API server's certificate. Every host reaches it through its own balancer on loopback.
-    private var certificateNames: [String] {
+    var certificateNames: [String] {
         let given = values.clusterConfiguration["apiServer", "certSANs"]?.arrayValue?.compactMap(\.stringValue) ?? []
         return Set(given + [node.endpointHost, node.address, "localhost", "127.0.0.1"]).sorted()
     }
@@ -103,7 +117,14 @@ struct KubeadmConfiguration {
     private func kubeletArguments(_ given: JSONValue) -> [JSONValue] {
         let labels = node.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
         var own = [("node-ip", node.nodeIP), (Self.taintsFlag, registeredTaints(given))]
-        if !labels.isEmpty { own.append(("node-labels", labels)) }
+        // kubeadm leaves this out while the names agree, but a stage may rename the host.
+        if !isLegacy { own.insert(("hostname-override", node.nodeName), at: 0) }
+        if !labels.isEmpty {
+            let layer = Kubeadm.arguments(given["nodeRegistration", "kubeletExtraArgs"])
+                .filter { $0.name == "node-labels" && !isLegacy }.flatMap { $0.value.split(separator: ",") }
+                .filter { NodeLabels.isAllowed(String($0.prefix { $0 != "=" })) }
+            own.append(("node-labels", (layer + [labels[...]]).joined(separator: ",")))
+        }
         let kept = (given["nodeRegistration", "kubeletExtraArgs"]?.arrayValue ?? []).filter { argument in
             !own.contains { $0.0 == argument["name"]?.stringValue }
         }

@@ -195,7 +195,10 @@ public struct ActionExecutor: Sendable {
         try await kubernetes.activate(imageOf: state)
         // A new OS image must not leave FIPS mode. In agent mode, no rollback could bring it back.
         if occasion != .start, node.requiresFIPS, state.osImage != AgentMode.systemURI { try await confirmFIPSMode() }
-        if occasion != .start { try await confirmVersion(node) }
+        if occasion != .start {
+            try await confirmVersion(node)
+            try await stages.provideFiles(namedIn: node.specification.values, from: node.stages)
+        }
         let restarts = occasion != .task(restartsNode: false)
         try await rotating(node, at: occasion) {
             if occasion == .repair { return try await repair(node) }
@@ -317,12 +320,12 @@ public struct ActionExecutor: Sendable {
             try await kubernetes.activate(imageOf: state)
             try await confirmVersion(node)
             let list =
-                node.isFirst ? try node.distribution.initialize(node.specification) : try join(node)
+                node.specification.isFirst ? try node.distribution.initialize(node.specification) : try join(node)
             try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
             if let restore {
                 let prepared = try PreparedRestore(id: restore, configuration: configuration, effects: effects)
                 try await steps.run(prepared.install(node.distribution, node.specification))
-            } else if node.isFirst {
+            } else if node.specification.isFirst {
                 try await steps.run(list)
             } else {
                 try await joining { try await steps.run(list) }
@@ -389,6 +392,7 @@ public struct ActionExecutor: Sendable {
         let next = try await nextPrograms(from: from, to: to, fromNewSlot: fromNewSlot)
         let node = try await requiredSettings(to)
         if next == nil, to.needsVersionCheck(after: from) { try await confirmVersion(node) }
+        try await stages.provideFiles(namedIn: node.specification.values, from: node.stages)
         let list = try node.distribution.upgrade(
             node.specification, from: from.kubernetesVersion,
             isFirst: try await isFirstToUpgrade(to: to.kubernetesVersion), restartsNode: next == nil)
@@ -509,7 +513,7 @@ public struct ActionExecutor: Sendable {
         guard let node = try await settings.lastNode() else { return try await stages.forgetCluster() }
         try await stages.reset(node.stages) {
             // The host that initializes a cluster has its only member.
-            if node.specification.role == .controlPlane, !node.isFirst {
+            if node.specification.role == .controlPlane, !node.specification.isFirst {
                 try await leaveDatastore(isLeavingCluster: isLeavingCluster)
             }
             try await steps.run(node.distribution.reset(node.specification))

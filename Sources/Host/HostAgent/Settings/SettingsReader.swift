@@ -13,8 +13,6 @@ import SiteServices
 struct NodeSettings: Sendable {
     var distribution: any KubernetesDistribution
     var specification: NodeSpecification
-    /// Whether the host initializes the cluster.
-    var isFirst: Bool
     /// The SSH keys that may log in as root.
     var administratorKeys: [String]
     var stages: StageDocuments
@@ -258,12 +256,13 @@ struct SettingsReader: Sendable {
             balancerPort: configuration.balancerPort, podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR,
             labels: settings.labels, taints: settings.taints, hostCA: hostCA, values: settings.values)
         specification.isWitness = settings.isWitness
+        specification.isFirst = settings.mode == .initialize
         // One entry may have several lines.
         let allowed = settings.access.map { $0.sshAuthorizedKeys.flatMap(SSHKey.lines) }
         let keys = settings.sshAuthorizedKeys.flatMap(SSHKey.lines).filter { allowed?.contains($0) ?? true }
         return NodeSettings(
-            distribution: distribution, specification: specification, isFirst: settings.mode == .initialize,
-            administratorKeys: keys, stages: Self.stages(in: settings), caRotation: settings.caRotation,
+            distribution: distribution, specification: specification, administratorKeys: keys,
+            stages: Self.stages(in: settings), caRotation: settings.caRotation,
             requiresFIPS: settings.isFIPS)
     }
 }

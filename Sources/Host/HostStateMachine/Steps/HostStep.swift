@@ -63,3 +63,14 @@ public struct HostStep: Sendable, Hashable {
         self.mayFail = mayFail
     }
 }
+
+extension [HostStep] {
+    /// Returns the steps, each of which is also skipped if one of the conditions holds. These are checked first.
+    public func skipped(if conditions: [HostCondition]) -> [HostStep] {
+        map { step in
+            var step = step
+            step.unless.insert(contentsOf: conditions, at: 0)
+            return step
+        }
+    }
+}

@@ -35,7 +35,12 @@ struct KubeadmTests {
         text.split(separator: "---", omittingEmptySubsequences: true).map(String.init)
     }
 
+    /// Leaves out the scratch directory and the records of parts, which `KubeadmStepsTests` covers.
     private func commands(_ steps: [HostStep]) -> [String] {
+        lines(steps).filter { !$0.contains(/scratch|dryrun|(etcd|certificates|kube-proxy)-applied/) }
+    }
+
+    private func lines(_ steps: [HostStep]) -> [String] {
         steps.map { step in
             switch step.operation {
             case .run(let words, _): words.joined(separator: " ")
@@ -50,6 +55,13 @@ struct KubeadmTests {
             case .shell(let text, _): text
             default: "\(step.operation)"
             }
+        }
+    }
+
+    /// Returns the steps that run if etcd's settings have changed, or if they have not.
+    private func configure(_ node: NodeSpecification, changesEtcd: Bool) throws -> [HostStep] {
+        try Kubeadm().configure(node).filter { step in
+            !(changesEtcd ? step.onlyIf : step.unless).contains { $0.summary.contains("etcd-applied") }
         }
     }
 
@@ -97,11 +109,11 @@ struct KubeadmTests {
         arguments: [HostPool.Role.controlPlane, .worker])
     func acceptsEarlierConfiguration(role: HostPool.Role) throws {
         let earlier = try Kubeadm().configuration(Self.node(role)).text.replacing(
-            /\{\s*"name": "shutdown-watch[^}]*\},\s*/, with: "")
+            /\{\s*"name": "(shutdown-watch|hostname-override)[^}]*\},\s*/, with: "")
         let record = HostFile(path: "/etc/kubernetes/corbel/kubeadm-applied.json", text: earlier, mode: 0o600)
         let due = try Kubeadm().configure(Self.node(role)).filter { !$0.unless.contains(.fileIs(record)) }
         #expect(!earlier.contains("shutdown-watch"))
-        #expect(commands(due).filter { $0.hasPrefix("kubeadm") || $0.hasPrefix("remove") } == [])
+        #expect(commands(due).filter { $0.hasPrefix("kubeadm upgrade") || $0.hasPrefix("remove") } == [])
     }
 
     @Test("The API server trusts the hosts' own CA and keeps its configured arguments")
@@ -162,7 +174,8 @@ struct KubeadmTests {
         #expect(documents["KubeletConfiguration"]?["maxPods"] == 200)
         #expect(
             documents["InitConfiguration"]?["nodeRegistration", "kubeletExtraArgs"] == [
-                ["name": "v", "value": "1"], ["name": "node-ip", "value": "10.0.0.11"],
+                ["name": "v", "value": "1"], ["name": "hostname-override", "value": "edge-1"],
+                ["name": "node-ip", "value": "10.0.0.11"],
                 ["name": "register-with-taints", "value": "node.cluster.x-k8s.io/uninitialized:NoSchedule"],
                 ["name": "node-labels", "value": "app=a,zone=b"],
             ])
@@ -195,11 +208,10 @@ struct KubeadmTests {
             }
         }
         let all = ["https://127.0.0.1:6444", "upgrade", "https://[fd00::11]:6443"]
-        var node = Self.node { $0.address = "fd00::11" }
+        let node = Self.node { $0.address = "fd00::11" }
         #expect(servers(try Kubeadm().upgrade(node, from: "1.32.9", isFirst: true)) == all)
-        #expect(servers(try Kubeadm().configure(node)) == Array(all.dropFirst()))
-        node.values = ["cluster": ["config": ["clusterConfiguration": ["etcd": ["local": ["imageTag": "3.5.30-0"]]]]]]
-        #expect(servers(try Kubeadm().configure(node)) == all)
+        #expect(servers(try configure(node, changesEtcd: false)) == Array(all.dropFirst()))
+        #expect(servers(try configure(node, changesEtcd: true)) == all)
         #expect(servers(try Kubeadm().upgrade(Self.node(.worker), from: "1.32.9", isFirst: false)) == ["upgrade"])
     }
 
@@ -276,13 +288,13 @@ struct KubeadmTests {
 
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
-        let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
+        let adjustment = ["cpu", "memory"].map { "remove /var/lib/kubelet/\($0)_manager_state" } + ["restart kubelet"]
+        let start = [file, "wait apiServerReady", "kubeadm join \(config)"] + adjustment + ["sync", applied]
         let controlPlane: [String] =
             [file, signer, policy, baseline, restricted, patch, dnsPatch] + start.dropFirst() + [chain]
         #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
-            commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]
-                + ready.dropFirst())
+            commands(try Kubeadm().join(Self.node(.worker))) == start + ready.dropFirst())
     }
 
     @Test(
@@ -368,15 +380,11 @@ struct KubeadmTests {
 
     @Test("Changed etcd arguments restart the member once the quorum allows it")
     func configuresEtcd() throws {
-        let arguments: JSONValue = ["etcd": ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": "0"]]]]]
-        for (values, changesEtcd) in [([:], false), (arguments, true)] as [(JSONValue, Bool)] {
-            let node = Self.node { $0.values = ["cluster": ["config": ["clusterConfiguration": values]]] }
-            let commands = commands(try Kubeadm().configure(node))
+        for changesEtcd in [false, true] {
+            let commands = commands(try configure(Self.node(), changesEtcd: changesEtcd))
             #expect(commands.contains { $0.contains("the disk is too full") } == changesEtcd)
             #expect(commands.contains(#"wait datastoreKeepsQuorum("edge-1")"#) == changesEtcd)
-            #expect(
-                commands.contains(
-                    "kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=\(changesEtcd)" + patches))
+            #expect(commands.contains { $0.contains("--etcd-upgrade=false") } != changesEtcd)
         }
     }
 
@@ -533,6 +541,25 @@ struct KubeadmTests {
                 Self.node { ($0.address, $0.kubernetesVersion, $0.endpointPort) = ("", "v1.33", 0) })
         }
         #expect(error?.causes.map(\.field) == ["address", "kubernetesVersion", "endpointPort"])
+    }
+
+    @Test("A node registers with the labels of the layer and of its pool")
+    func combinesLabels() throws {
+        let arguments: JSONValue = ["kubeletExtraArgs": [["name": "node-labels", "value": "shop=7"]]]
+        let node = Self.node { $0.values["cluster", "config", "joinConfiguration", "nodeRegistration"] = arguments }
+        #expect(try Kubeadm().configuration(node).text.contains("shop=7,app=a,zone=b"))
+    }
+
+    @Test("The issuer of tokens changes only while the former one is still accepted")
+    func keepsIssuer() {
+        func values(_ issuers: JSONValue...) -> JSONValue {
+            let list = JSONValue.array(issuers.map { ["name": "service-account-issuer", "value": $0] })
+            return ["cluster": ["config": ["clusterConfiguration": ["apiServer": ["extraArgs": list]]]]]
+        }
+        let both = values("https://a.example", "https://kubernetes.default.svc.cluster.local")
+        #expect(Kubeadm().problems(changing: [:], to: values("https://a.example")).count == 1)
+        #expect(Kubeadm().problems(changing: [:], to: both) == [])
+        #expect(Kubeadm().problems(changing: both, to: values("https://a.example")) == [])
     }
 
     @Test("A distribution is found by its name")

@@ -11,6 +11,9 @@ import Testing
 
 @Suite("Actions on a host", .timeLimit(.minutes(1)))
 struct ActionExecutorTests {
+    private let render =
+        "kubeadm init phase kubelet-start --dry-run --config /etc/kubernetes/corbel/scratch/kubeadm.json"
+
     private func state(_ version: String) -> HostState {
         HostState(revision: "r-\(version)", osVersion: "1", osImage: "os:1", osDigest: "", kubernetesVersion: version)
     }
@@ -64,7 +67,7 @@ struct ActionExecutorTests {
         }
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.33.6"), to: state("1.33.7"))
         _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
-        #expect(host.commands.lines == ["kubeadm upgrade node", "sync"])
+        #expect(host.commands.lines.filter { !$0.hasPrefix("sh ") } == ["kubeadm upgrade node", render, "sync"])
     }
 
     @Test("With spec.fips, a host joins and accepts a new OS image only in FIPS mode", arguments: [nil, "0\n", "1\n"])
@@ -112,9 +115,9 @@ struct ActionExecutorTests {
         _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
         #expect(
             host.inactiveSlot.lines == [
-                "kubelet --version", "/usr/lib/corbel/import-images --next", "kubeadm upgrade node",
+                "kubelet --version", "/usr/lib/corbel/import-images --next", "kubeadm upgrade node", render,
             ])
-        #expect(host.commands.lines == ["sync"] && host.restarts.names == [])
+        #expect(host.commands.lines.filter { !$0.hasPrefix("sh ") } == ["sync"] && host.restarts.names == [])
     }
 
     @Test("A new slot with another version of Kubernetes than the revision's fails before anything changes")
@@ -143,7 +146,8 @@ struct ActionExecutorTests {
         let expected = [
             "/usr/lib/corbel/kubernetes-image mount \(new)", "\(root)/usr/bin/kubelet --version",
             "/usr/lib/corbel/import-images --next \(root)/usr/share/corbel/images",
-            "\(root)/usr/bin/kubeadm upgrade node", "/usr/lib/corbel/kubernetes-image activate \(old)",
+            "\(root)/usr/bin/kubeadm upgrade node", "\(root)/usr/bin/\(render)",
+            "/usr/lib/corbel/kubernetes-image activate \(old)",
         ]
         #expect(host.commands.lines.filter { $0.hasPrefix("/") } == expected)
         #expect(host.restarts.names == [] && host.inactiveSlot.lines == [])

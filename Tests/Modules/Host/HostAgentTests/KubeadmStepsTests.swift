@@ -14,6 +14,7 @@ struct KubeadmStepsTests {
     private static let uploadConfig = "kubeadm init phase upload-config all"
     private static let patches = " --patches=/etc/kubernetes/corbel/patches"
     private static let upgradeNode = "kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=false" + patches
+    private static let upgradeWithEtcd = "kubeadm upgrade node --certificate-renewal=false" + patches
 
     /// The files of a control-plane host that the steps read.
     private static let controlPlane = [
@@ -36,10 +37,10 @@ struct KubeadmStepsTests {
 
     /// Runs the steps on a host with this disk and this version of kubelet, and returns kubeadm's command lines.
     /// Power fails in the command that contains `word`. Steps that wait for the cluster are left out. etcd and the API
-    /// server respond after `startup`.
+    /// server respond after `startup`. With `showsRendering`, the phases that write into a scratch directory count too.
     private func run(
         _ steps: [HostStep], _ disk: inout [String: String], cutOffAt word: String? = nil, kubelet: String = "1.33.6",
-        services: ServiceState = .active, startup: Duration = .zero
+        services: ServiceState = .active, startup: Duration = .zero, showsRendering: Bool = false
     ) async throws -> [String] {
         let commands = RecordedCommands { command in
             if command.program == "kubelet" {
@@ -64,9 +65,8 @@ struct KubeadmStepsTests {
             await #expect(throws: HostFailure.self) { try await runner.run(own) }
         }
         disk = host.files.texts
-        return commands.lines.filter { $0.hasPrefix("kubeadm") }.map {
-            $0.replacing(" --config /etc/kubernetes/corbel/kubeadm.json", with: "")
-        }
+        return commands.lines.filter { $0.hasPrefix("kubeadm") || $0.contains("delete pods") && showsRendering }
+            .filter { showsRendering || !$0.contains("/scratch/") }.map { $0.replacing(/\s--config \S+/, with: "") }
     }
 
     @Test("An interrupted `kubeadm init` runs again, and an existing cluster is left alone")
@@ -243,7 +243,7 @@ struct KubeadmStepsTests {
         var disk = Self.controlPlane
         let lines = try await run(try Kubeadm().configure(node()), &disk, startup: .seconds(seconds))
         let repairs = ["kubeadm init phase etcd local", "kubeadm init phase control-plane all"]
-        #expect(lines == (seconds == 100 ? [] : repairs) + [Self.uploadConfig, Self.upgradeNode])
+        #expect(lines == (seconds == 100 ? [] : repairs) + [Self.uploadConfig, Self.upgradeWithEtcd])
     }
 
     @Test("kubelet returns to its host's API server after an interrupted upgrade", arguments: [true, false])
@@ -294,29 +294,51 @@ struct KubeadmStepsTests {
         }
     }
 
-    @Test("A worker applies the configuration that the control plane has published")
+    @Test("A worker renders kubelet's configuration itself, whatever the cluster has published")
     func configuresWorker() async throws {
         var disk: [String: String] = [:]
-        #expect(try await run(try Kubeadm().configure(node(.worker)), &disk) == ["kubeadm upgrade node"])
-        #expect(try await run(try Kubeadm().configure(node(.worker)), &disk) == [])
+        let render = "kubeadm init phase kubelet-start --dry-run"
+        #expect(try await run(Kubeadm().join(node(.worker)), &disk, showsRendering: true) == ["kubeadm join", render])
+        for maxPods in [150, 110] {
+            var worker = node(.worker, maxPods: maxPods)
+            let arguments: JSONValue = ["kubeletExtraArgs": [["name": "pods-per-core", "value": "7"]]]
+            worker.values["cluster", "config", "joinConfiguration", "nodeRegistration"] = arguments
+            let steps = try Kubeadm().configure(worker)
+            #expect(try await run(steps, &disk, showsRendering: true) == [render])
+            let input = try #require(disk["/etc/kubernetes/corbel/scratch/kubeadm.json"])
+            #expect(input.contains("\"maxPods\": \(maxPods)") && input.contains("pods-per-core"))
+            #expect(try await run(steps, &disk, showsRendering: true) == [])
+        }
     }
 
-    @Test("A worker that rolls back restores kubelet's previous configuration, whatever the cluster has published")
-    func restoresWorker() async throws {
-        let (path, before, after) = ("/var/lib/kubelet/config.yaml", node(.worker), node(.worker, maxPods: 150))
-        var disk = [path: "maxPods: 110"]
-        _ = try await run(try Kubeadm().join(before), &disk)
-        // Fakes kubeadm, which fetches what the control plane has published.
-        disk[path] = "maxPods: 150"
-        var next = after
-        next.kubernetesVersion = "1.34.2"
-        let upgrade = try Kubeadm().upgrade(next, from: "1.33.6", isFirst: false)
-        #expect(try await run(upgrade, &disk, kubelet: "1.34.2") == ["kubeadm upgrade node"])
-        let back = try Kubeadm().configure(before, restartsNode: true)
-        #expect(try await run(back, &disk) == [])
-        #expect(disk[path] == "maxPods: 110")
-        #expect(
-            try await run(try Kubeadm().configure(after), &disk) == ["kubeadm upgrade node"],
-            "the worker does not have this configuration yet")
+    @Test(
+        "A part is applied when its settings change, also back and after an interruption, and only then",
+        arguments: [
+            ("clusterConfiguration.apiServer.certSANs", ["api.example"], "certs apiserver"),
+            ("clusterConfiguration.etcd.local.peerCertSANs", ["etcd.example"], "certs etcd-peer"),
+            ("clusterConfiguration.etcd.local.extraArgs", [["name": "metrics", "value": "basic"]], upgradeWithEtcd),
+            ("clusterConfiguration.imageRepository", "mirror.example", upgradeWithEtcd),
+            ("kubeProxyConfiguration.mode", "nftables", "delete pods"),
+        ] as [(String, JSONValue, String)])
+    func appliesChangedPart(path: String, value: JSONValue, command: String) async throws {
+        var disk = Self.controlPlane
+        _ = try await run(Kubeadm().initialize(node()), &disk)
+        var changed = node()
+        changed.values[path: "cluster.config.\(path)".split(separator: ".").map(String.init)] = value
+        for (target, isApplied) in [(changed, true), (node(), true), (node(maxPods: 150), false)] {
+            let lines = try await run(Kubeadm().configure(target), &disk, showsRendering: true)
+            #expect(lines.contains { $0.contains(command) } == isApplied)
+        }
+        _ = try await run(Kubeadm().configure(changed), &disk, cutOffAt: "upgrade")
+        let rollback = try await run(Kubeadm().configure(node()), &disk, showsRendering: true)
+        #expect(rollback.contains { $0.contains(command) })
+    }
+
+    @Test("A new agent leaves a host of Corbel 0.1 as it is")
+    func adoptsEarlierHost() async throws {
+        var disk = Self.controlPlane
+        disk["/etc/kubernetes/corbel/kubeadm-applied.json"] = try Kubeadm().configuration(node()).text
+        #expect(try await run(Kubeadm().configure(node()), &disk, showsRendering: true) == [])
+        #expect(try await run(Kubeadm().configure(node(maxPods: 7)), &disk) == [Self.uploadConfig, Self.upgradeNode])
     }
 }
