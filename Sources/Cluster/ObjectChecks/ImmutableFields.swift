@@ -1,4 +1,6 @@
+import APIMachinery
 import CorbelAPI
+import Revisions
 
 /// The fields of built-in kinds that cannot change once an object exists. OpenAPI does not describe them.
 ///
@@ -44,8 +46,18 @@ enum ImmutableFields {
             let before = value(at: path, of: old) ?? absent
             let after = value(at: path, of: new) ?? absent
             if before == after || before.isNull || after.isNull { return nil }
-            return .forbidden(field, "cannot change once the object exists; keep it, or give the object another name")
+            return .forbidden(field, "cannot change once the object exists; \(remedy(for: old))")
         }
+    }
+
+    private static func remedy(for object: Unstructured) -> String {
+        if object.hasKind(CustomResourceDefinition.groupKind) { return "keep it" }
+        guard object.holdsVolumes || !object.claimTemplates.isEmpty else {
+            return "keep it, or give the object another name, which deletes the old one with its contents"
+        }
+        return
+            "keep it. A volume can expand, to a quantity such as 20Gi, but under another name the object starts with empty volumes, "
+            + "without its data"
     }
 
     /// Returns a value without the parts that make no difference to the server; `nil` if nothing is left.
@@ -54,6 +66,10 @@ enum ImmutableFields {
         guard path.last == "volumeClaimTemplates", let claims = value.arrayValue else { return value.withoutEmptyParts }
         let stated = claims.map { claim -> JSONValue in
             var spec = claim["spec"] ?? [:]
+            // A layer replaces the StatefulSet for another size.
+            if ResourceAmounts(json: spec["resources", "requests"]).thousandths["storage"] ?? 0 > 0 {
+                spec["resources", "requests", "storage"] = "any"
+            }
             if spec["volumeMode"] == "Filesystem" { spec["volumeMode"] = nil }
             return ["metadata": claim["metadata"] ?? [:], "spec": spec]
         }

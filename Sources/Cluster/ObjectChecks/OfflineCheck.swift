@@ -130,6 +130,8 @@ struct OfflineCheck {
             object.hasKind(Secret.groupKind)
             || !SecretPlaceholder.variables(in: [object.json, old?.json ?? .null]).isEmpty
         let dependsOnUpdate = isUpgrade || changesNamespace || changesDefinition(of: object.groupKind)
-        return !dependsOnUpdate && !dependsOnOrder && !hasSecrets
+        // The site chooses the sizes that it applies. After a revert, a claim is larger than both manifests say.
+        let dependsOnSizes = old.map { $0.hasKind(.volumeClaim) || !object.resizedTemplates(from: $0).isEmpty } ?? false
+        return !dependsOnUpdate && !dependsOnOrder && !hasSecrets && !dependsOnSizes
     }
 }

@@ -35,7 +35,7 @@ extension ControllerStateMachine {
             let waits = cache.snapshot.waits.waits[reconciler.name]?[key] ?? []
             guard heldKeys.insert(WorkKey(reconciler.name, key)).inserted else { return Outcome(waits: waits) }
             let message =
-                "\(reconciler.name) leaves \(key) alone: \(problem); upgrade Corbel, or change or delete the object"
+                "\(reconciler.name) leaves \(key) alone: \(problem); upgrade Corbel, or change the object"
             return Outcome(
                 [.event(EventDraft(about: object, .warning, reason: "UnknownValue", message: message))], waits: waits)
         }

@@ -44,7 +44,7 @@ extension ControllerStateMachine {
         case .create, .update, .updateStatus, .applyManifest:
             guard let stored, kinds.contains(stored.groupKind) else { return [] }
             return [.version(stored.key, stored.resourceVersion)]
-        case .delete(let key, let uid, _), .evict(let key, let uid):
+        case .delete(let key, let uid, _), .orphan(let key, let uid, _), .evict(let key, let uid):
             return kinds.contains(key.kind) ? [.deletion(key, uid: uid)] : []
         case .remove, .event:
             return []

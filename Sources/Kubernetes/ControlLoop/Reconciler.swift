@@ -10,6 +10,8 @@ public enum Mutation: Sendable, Hashable {
     case updateStatus(Unstructured)
     /// Requests the deletion of exactly this object.
     case delete(ObjectKey, uid: String, resourceVersion: String)
+    /// Requests the deletion of exactly this object, without the objects that it owns.
+    case orphan(ObjectKey, uid: String, resourceVersion: String)
     /// Deletes whichever object has this name. Succeeds once the object is gone, and fails with a conflict while
     /// finalizers hold it.
     case remove(ObjectKey)
@@ -29,7 +31,7 @@ extension Mutation {
         switch self {
         case .create(let object), .update(let object), .updateStatus(let object), .applyManifest(let object, _, _):
             object.key
-        case .delete(let key, _, _), .remove(let key), .evict(let key, _): key
+        case .delete(let key, _, _), .orphan(let key, _, _), .remove(let key), .evict(let key, _): key
         case .event: nil
         }
     }
@@ -38,7 +40,7 @@ extension Mutation {
     var isIndependent: Bool {
         switch self {
         case .applyManifest, .remove, .evict: true
-        case .create, .update, .updateStatus, .delete, .event: false
+        case .create, .update, .updateStatus, .delete, .orphan, .event: false
         }
     }
 }

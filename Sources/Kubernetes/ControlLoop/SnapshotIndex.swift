@@ -6,12 +6,10 @@ public import CorbelAPI
 /// ``ControllerStateMachine`` updates it before the next decision, provides these inputs, and drops them when the index
 /// no longer names them.
 public protocol SnapshotIndex: Sendable {
-    /// The kinds that the index is derived from. They are always watched, with all of their objects.
+    /// The kinds that the index is derived from. They are always watched.
     var sources: [GroupKind] { get }
     /// The further kinds to watch now. The server need not serve them.
     var kinds: Set<GroupKind> { get }
-    /// The label selector that limits the watches of `kinds`.
-    var labelSelector: String { get }
     /// The JSON documents to load.
     var blobs: Set<BlobReference> { get }
 

@@ -16,8 +16,6 @@ struct ActionPerformer: Sendable {
     let events: EventRecorder
     var logger: Logger
     let report: @Sendable (ControllerStateMachine.Event) -> Void
-    /// Returns the label selector for the list and watch of a kind.
-    var labelSelector: @Sendable (GroupKind) -> String = { _ in "" }
     var loadBlob: (@Sendable (BlobReference) async throws -> [UInt8])?
     var keepsManagedFields = true
 
@@ -99,7 +97,6 @@ struct ActionPerformer: Sendable {
         while true {
             do {
                 var options = ListOptions()
-                options.labelSelector = labelSelector(kind)
                 options.resourceVersion = revision
                 for try await event in try await client.watch(kind, options) {
                     revision = forward(event, of: kind, emit)
@@ -157,7 +154,6 @@ struct ActionPerformer: Sendable {
     private func list(_ kind: GroupKind) async throws -> ResourceList {
         var list = ResourceList(items: [], resourceVersion: "")
         var options = ListOptions()
-        options.labelSelector = labelSelector(kind)
         options.limit = Self.pageSize
         repeat {
             let page = try await client.list(kind, options)

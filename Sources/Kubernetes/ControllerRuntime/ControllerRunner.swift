@@ -54,7 +54,7 @@ public struct ControllerRunner: Sendable {
     public func run() async throws {
         let inbox = EventInbox()
         var machine = ControllerStateMachine(reconcilers: reconcilers)
-        let performer = self.performer(for: machine, reportingTo: inbox)
+        let performer = self.performer(reportingTo: inbox)
         let perform: @Sendable (ControllerStateMachine.Action, Logger.Metadata) async throws -> Void = {
             action, metadata in
             do {
@@ -110,11 +110,9 @@ public struct ControllerRunner: Sendable {
         }
     }
 
-    private func performer(for machine: ControllerStateMachine, reportingTo inbox: EventInbox) -> ActionPerformer {
+    private func performer(reportingTo inbox: EventInbox) -> ActionPerformer {
         var performer = ActionPerformer(
             client: client, time: time, random: random, events: events, logger: logger, report: { inbox.add($0) })
-        let (fixed, selector) = (machine.fixedKinds, machine.cache.snapshot.index?.labelSelector ?? "")
-        performer.labelSelector = { fixed.contains($0) ? "" : selector }
         performer.loadBlob = layerContent
         performer.keepsManagedFields = keepsManagedFields
         return performer

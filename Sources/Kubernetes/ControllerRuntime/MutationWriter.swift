@@ -24,6 +24,10 @@ public struct MutationWriter: Sendable {
         case .updateStatus(let object): return try await client.update(object, subresource: .status, options)
         case .delete(let key, let uid, let resourceVersion):
             try await client.delete(key, DeleteOptions(of: uid, at: resourceVersion))
+        case .orphan(let key, let uid, let resourceVersion):
+            var orphaning = DeleteOptions(of: uid, at: resourceVersion)
+            orphaning.propagationPolicy = .orphan
+            try await client.delete(key, orphaning)
         case .remove(let key): try await remove(key)
         case .evict(let pod, let uid): try await client.evict(pod, DeleteOptions(of: uid))
         case .applyManifest(let object, let manager, _):

@@ -35,6 +35,7 @@ public struct TestAPIServer: Sendable {
         case .update(let object): try update(object, now: now)
         case .updateStatus(let object): try updateStatus(object)
         case .delete(let key, let uid, let version): try delete(key, uid: uid, version: version, now: now)
+        case .orphan(let key, _, _): remove(key)
         case .remove(let key): try remove(key, now: now)
         case .evict(let key, let uid): try evict(key, uid: uid)
         case .applyManifest(let object, _, _): apply(object, now: now)

@@ -173,6 +173,10 @@ public struct ClusterStatusReconciler: Reconciler {
         status.isReady = waits.isEmpty
         status.message = layer.isRetired ? "the layer has been removed" : waits.first?.message
         status.leftBehind = layer.leftBehind.map(\.key.description)
+        status.amended = layer.objects.filter { $0.origin == .amended }.prefix(LayerStatus.listLimit).map(
+            \.key.description)
+        status.unknownOrigin = layer.objects.filter { $0.origin == .unknown }.prefix(LayerStatus.listLimit).map(
+            \.key.description)
         return status
     }
 

@@ -63,7 +63,7 @@ struct LayerHook {
     func state(in run: String, _ snapshot: Snapshot, _ clock: Clock) -> State {
         guard let live = snapshot.object(appliedAs: key) else { return .due }
         guard live.annotation(Self.runAnnotation) == run, !live.isDeleting else {
-            let isReplaced = isAwaited || deletePolicies.contains("before-hook-creation") && mayBeDeleted
+            let isReplaced = isAwaited || deletePolicies.contains("before-hook-creation") && mayDelete(live)
             return isReplaced || live.isDeleting ? .outdated(live) : .due
         }
         if live.annotation(Self.skipAnnotation) == "true" { return .finished }
@@ -79,7 +79,7 @@ struct LayerHook {
 
     /// Returns the live object if a delete policy removes it once all hooks of the run have finished.
     func leftover(of run: String, _ snapshot: Snapshot) -> Unstructured? {
-        guard mayBeDeleted, let live = snapshot.object(appliedAs: key), !live.isDeleting,
+        guard let live = snapshot.object(appliedAs: key), mayDelete(live), !live.isDeleting,
             live.annotation(Self.runAnnotation) == run
         else { return nil }
         let policy = Self.result(of: live, snapshot) == .finished ? "hook-succeeded" : "hook-failed"
@@ -103,7 +103,11 @@ struct LayerHook {
     }
 
     private var isAwaited: Bool { key.kind == LayerPlan.job || key.kind == Pod.groupKind }
-    private var mayBeDeleted: Bool { !manifest.object.holdsOthers && !manifest.object.isKept }
+
+    private func mayDelete(_ live: Unstructured) -> Bool {
+        !manifest.object.holdsOthers && !manifest.object.isKept
+            && (isAwaited || live.annotation(ObjectOrigin.annotation) == "true")
+    }
 
     private static func result(of live: Unstructured, _ snapshot: Snapshot) -> State {
         switch live.groupKind {

@@ -20,7 +20,6 @@ struct LayerIndex: SnapshotIndex {
     /// The namespaces of the clusters, which have the Secrets for the placeholders.
     private var namespaces: Set<String> = []
 
-    var labelSelector: String { LayerInventory.layerLabel }
     var sources: [GroupKind] {
         [Cluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind, ConfigMap.groupKind, Secret.groupKind]
     }
@@ -38,7 +37,7 @@ struct LayerIndex: SnapshotIndex {
             return object.isDeleting || LayerPlan.readsStatus(of: kind) || change.differsOutsideStatus
         }
         switch kind {
-        case Cluster.groupKind, ClusterRevision.groupKind: return change.differsOutsideStatus
+        case Cluster.groupKind, ClusterRevision.groupKind, GroupKind.volumeClaim: return change.differsOutsideStatus
         case ClusterUpdate.groupKind:
             return change.old.map { ClusterUpdate($0).mayBeUnderWay }
                 != change.new.map { ClusterUpdate($0).mayBeUnderWay }
@@ -71,6 +70,7 @@ struct LayerIndex: SnapshotIndex {
             manifests: layer.manifests, inventory: layer.inventory, map: layer.map, comparisons: comparisons)
         kinds.formUnion(layer.objects.map(\.key.kind) + layer.manifests.hooks.map(\.key.kind))
         kinds.formUnion(layer.inventory.entries.keys.map(\.kind))
+        if layer.readsClaims { kinds.insert(.volumeClaim) }
         if let content = layer.content { blobs.insert(content) }
     }
 }

@@ -9,6 +9,8 @@ struct LayerInstallation {
     private var decision = Decision()
     /// The objects that the API server rejected last time, by layer, with the inventory that this pass has built.
     private var rejected: [(layer: LayerPlan.Layer, recorded: LayerInventory, objects: [LayerObject])] = []
+    /// The manifests that expand claims.
+    private var expansions: [Unstructured] = []
 
     init(_ cluster: Cluster, _ scope: ClusterScope, now: Timestamp) {
         self.cluster = cluster
@@ -17,17 +19,21 @@ struct LayerInstallation {
     }
 
     consuming func outcome(of plan: LayerPlan) -> Outcome {
+        for record in plan.earlier.records(except: (plan.layers + plan.removed).flatMap(\.inventory.entries.keys)) {
+            decision.delete(record)
+        }
         install(plan)
         // Rejected objects come last. A failed write ends the pass, and by then the earlier writes are recorded.
         for object in rejected.flatMap(\.objects) {
             if object.isReplaced { decision.remove(object.key) }
-            apply(object)
+            apply(object, plan.earlier)
         }
         for (layer, recorded, objects) in rejected {
             var applied = recorded
             for object in objects { applied.entries[object.key] = object.applied(now: now) }
             write(applied, over: layer.map)
         }
+        for claim in expansions { decision.apply(claim, fieldManager: VolumeResize.fieldManager, secrets: []) }
         return decision.outcome
     }
 
@@ -55,10 +61,14 @@ struct LayerInstallation {
         for object in layer.objects { recorded.entries[object.key] = object.recorded }
         // Apply and record configuration before the pods that read it are created or replaced.
         let toApply = layer.toApply
+        // A failed write ends the pass, so nothing is amended without its record. Drift is no earlier value.
+        for object in toApply where object.origin == .amended && object.state == .changed {
+            if let live = object.live { plan.earlier.save(live, &decision) }
+        }
         let due = toApply.filter { $0.refusal == nil }
         let first = due.filter { $0.place <= .configuration }
         for object in first.isEmpty ? due : first {
-            apply(object)
+            apply(object, plan.earlier)
             recorded.entries[object.key] = object.applied(now: now)
         }
         // The old object is deleted even if the new one is rejected, so its manifest must count as not applied.
@@ -76,6 +86,10 @@ struct LayerInstallation {
         }
         // Writes are made in order, so everything recorded here has been applied.
         if recorded != layer.inventory { write(recorded, over: layer.map) }
+        for resize in layer.objects.filter({ $0.state == .inSync }).compactMap(\.resize) {
+            expansions += resize.expansions
+            if resize.hasExpandedClaims { decision.orphan(resize.statefulSet) }
+        }
         let retried = toApply.filter { $0.refusal != nil }
         if !retried.isEmpty { rejected.append((layer, recorded, retried)) }
         runHooks(of: layer)
@@ -91,7 +105,12 @@ struct LayerInstallation {
             return
         }
         switch state {
-        case .due: apply(hook.object(for: run), of: hook.manifest)
+        case .due:
+            // The layer may have a regular object of the same name, now or later.
+            var object = hook.object(for: run)
+            let origin = layer.snapshot.object(appliedAs: hook.key).map { ObjectOrigin(of: $0, layer.earlier) }
+            if origin ?? .created == .created { object.annotations[ObjectOrigin.annotation] = "true" }
+            apply(object, of: hook.manifest)
         case .outdated(let live): decision.delete(live)
         case .running(let remaining?): decision.requeue(after: remaining)
         case .running, .failed, .finished: break
@@ -128,7 +147,7 @@ struct LayerInstallation {
                 case .gate: !rejected.isEmpty && LayerPlan.webhooks.contains(object.groupKind)
                 default: rejected.contains(object.groupKind)
                 }
-            if outstanding.isEmpty || mayBlock { decision.delete(object) }
+            if outstanding.isEmpty || mayBlock { withdraw(object, layer.earlier) }
         }
         inventory.retain(layer.objects.map(\.key) + layer.former.map(\.key))
     }
@@ -144,11 +163,21 @@ struct LayerInstallation {
             recorded.revisionOfDeleteHooks = nil
         }
         if recorded != layer.inventory { write(recorded, over: map) }
-        for object in layer.nextToDelete { decision.delete(object) }
+        for object in layer.nextToDelete { withdraw(object, layer.earlier) }
         if recorded.operation == layer.inventory.operation { runHooks(of: layer) }
     }
 
-    private mutating func apply(_ object: LayerObject) { apply(object.manifest, of: object.source) }
+    private mutating func withdraw(_ live: Unstructured, _ earlier: EarlierValues) {
+        guard ObjectOrigin(of: live, earlier) == .amended else { return decision.delete(live) }
+        decision.update(earlier.restored(live), from: live)
+    }
+
+    private mutating func apply(_ object: LayerObject, _ earlier: EarlierValues) {
+        guard let live = object.live else { return apply(object.manifest, of: object.source) }
+        decision.apply(
+            earlier.completing(object.manifest, over: live), fieldManager: LayerReconciler.fieldManager,
+            secrets: object.source.secrets + earlier.secrets(of: live))
+    }
 
     private mutating func apply(_ manifest: Unstructured, of source: LayerManifest) {
         decision.apply(manifest, fieldManager: LayerReconciler.fieldManager, secrets: source.secrets)

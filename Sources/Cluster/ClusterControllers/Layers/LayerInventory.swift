@@ -18,6 +18,10 @@ struct LayerInventory: Hashable {
         var configuration: String?
         /// The hash of the data that was last applied, if the object is a ConfigMap or a Secret.
         var dataHash: String?
+        /// The count to which another client had scaled a StatefulSet when a `VolumeResize` replaced it.
+        var replicas: Int?
+        /// The count that the manifest had then. Another one there ends `replicas`.
+        var scaledFrom: Int?
     }
 
     static let layerLabel = "corbel.dev/layer"
@@ -79,6 +83,8 @@ struct LayerInventory: Hashable {
         var entry = Entry(digest: json["digest"]?.stringValue ?? "")
         entry.configuration = json["configuration"]?.stringValue
         entry.dataHash = json["data"]?.stringValue
+        entry.replicas = json["replicas"]?.intValue
+        entry.scaledFrom = json["scaledFrom"]?.intValue
         if let version = json["corrected"]?.stringValue ?? json["corrected"]?.intValue.map(String.init) {
             entry.correction = DriftCorrection(
                 version: version, count: json["corrections"]?.intValue ?? 0,
@@ -95,6 +101,8 @@ struct LayerInventory: Hashable {
         if !key.namespace.isEmpty { json["namespace"] = .string(key.namespace) }
         json["configuration"] = entry.configuration.map { .string($0) }
         json["data"] = entry.dataHash.map { .string($0) }
+        json["replicas"] = entry.replicas.map { JSONValue($0) }
+        json["scaledFrom"] = entry.scaledFrom.map { JSONValue($0) }
         if let correction = entry.correction {
             json["corrected"] = .string(correction.version)
             json["correctedAt"] = correction.at.map { .string($0.rfc3339) }

@@ -41,7 +41,7 @@ struct LayerManifest {
 
     /// The metadata that an API server assigns. Exported manifests contain it, and another API server would reject it,
     /// or garbage-collect the object because its owner does not exist there.
-    private static let assignedFields = [
+    static let assignedFields = [
         "creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp", "generation", "managedFields",
         "ownerReferences", "resourceVersion", "selfLink", "uid",
     ]
@@ -74,6 +74,11 @@ extension Snapshot {
     /// object, and puts a namespaced one without a namespace into `default`. A kind has only one scope, so at most one
     /// of the two keys exists.
     func object(appliedAs key: ObjectKey) -> Unstructured? {
-        self[key] ?? self[ObjectKey(key.kind, namespace: key.namespace.isEmpty ? "default" : "", name: key.name)]
+        self[key] ?? self[key.inOtherScope]
     }
+}
+
+extension ObjectKey {
+    /// The key of a manifest's object if the manifest is wrong about whether its kind has namespaces.
+    var inOtherScope: ObjectKey { ObjectKey(kind, namespace: namespace.isEmpty ? "default" : "", name: name) }
 }

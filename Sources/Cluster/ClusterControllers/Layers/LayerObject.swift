@@ -36,6 +36,9 @@ struct LayerObject {
     private(set) var comparison: Comparison?
     /// The error from the last attempt to apply the object, if any.
     private(set) var refusal: RefusedWrite?
+    /// For an object that does not exist, the origin that it will have.
+    let origin: ObjectOrigin
+    let resize: VolumeResize?
     private let entry: LayerInventory.Entry
 
     /// - Parameters:
@@ -43,7 +46,7 @@ struct LayerObject {
     ///   - dataHash: Returns the hash of a ConfigMap or a Secret, if any layer has it.
     init(
         _ source: LayerManifest, _ entry: LayerInventory.Entry, _ known: Comparison?, in snapshot: Snapshot,
-        now: Timestamp, dataHash: (ObjectKey) -> String?
+        earlier: EarlierValues, now: Timestamp, dataHash: (ObjectKey) -> String?
     ) {
         self.source = source
         self.entry = entry
@@ -51,7 +54,16 @@ struct LayerObject {
         wantedConfiguration = hash
         configuration = entry.configuration ?? hash
         digest = source.digest + (hash == configuration ? "" : hash ?? "")
-        live = snapshot.object(appliedAs: source.key)
+        let live = snapshot.object(appliedAs: source.key)
+        self.live = live
+        if let live {
+            let isForeign = entry.digest.isEmpty && live.label(LayerInventory.layerLabel) == nil
+            origin = isForeign ? .amended : ObjectOrigin(of: live, earlier)
+        } else {
+            origin = earlier.record(of: source.key) == nil ? .created : .amended
+        }
+        // Replacing an amended StatefulSet would lose the fields of its creator.
+        resize = origin == .amended ? nil : live.flatMap { VolumeResize(of: $0, to: source.object, in: snapshot) }
         if snapshot.unlistedKinds.contains(key.kind) { return }
         if let live, entry.digest == digest {
             let isKnown = known?.digest == digest && known?.resourceVersion == live.resourceVersion
@@ -74,7 +86,10 @@ struct LayerObject {
         if let hash = wantedConfiguration, hash != configuration {
             manifest.json["spec", "template", "metadata", "annotations", PodConfiguration.annotation] = .string(hash)
         }
+        manifest.json["metadata", "annotations", ObjectOrigin.annotation] = origin == .created ? .some("true") : .none
+        if let replicas = keptReplicas { manifest.json["spec", "replicas"] = JSONValue(replicas) }
         guard let live else { return manifest }
+        if resize != nil || key.kind == .volumeClaim { manifest = manifest.keepingVolumeSizes(of: live) }
         manifest.namespace = live.namespace
         return ForeignFields.removed(from: manifest, as: live)
     }
@@ -104,14 +119,21 @@ struct LayerObject {
     }
 
     /// Whether the object has to be deleted and created again: a Job, which is mostly immutable. A Job that the layer
-    /// has never applied belongs to someone else, and stays.
-    var isReplaced: Bool { key.kind == LayerPlan.job && refusal?.violatesImmutability == true && !entry.digest.isEmpty }
+    /// has not created belongs to someone else, and stays.
+    var isReplaced: Bool {
+        key.kind == LayerPlan.job && refusal?.violatesImmutability == true && !entry.digest.isEmpty
+            && origin != .amended
+    }
 
     /// The inventory entry if nothing is written.
     var recorded: LayerInventory.Entry {
         var recorded = entry
         recorded.configuration = configuration
         if state == .inSync { recorded.dataHash = source.dataHash }
+        if resize != nil, state == .inSync, let replicas = live?.spec["replicas"]?.intValue {
+            recorded.replicas = replicas == wantedReplicas ? nil : replicas
+            recorded.scaledFrom = wantedReplicas
+        }
         // Nobody has changed the object since the last correction, so the difference is the API server's normalisation.
         if let correction = entry.correction, correction.count > 0, correction.version == version {
             recorded.correction?.count = 0
@@ -122,6 +144,8 @@ struct LayerObject {
     /// Returns the inventory entry once the object is applied.
     func applied(now: Timestamp) -> LayerInventory.Entry {
         var applied = LayerInventory.Entry(digest: digest, configuration: configuration, dataHash: source.dataHash)
+        applied.replicas = keptReplicas
+        applied.scaledFrom = entry.scaledFrom
         guard live != nil || state == .drifted else { return applied }
         var correction = DriftCorrection(version: version ?? "")
         if state == .drifted {
@@ -131,6 +155,8 @@ struct LayerObject {
         return applied
     }
 
+    private var wantedReplicas: Int { source.object.spec["replicas"]?.intValue ?? 1 }
+    private var keptReplicas: Int? { entry.scaledFrom == wantedReplicas ? entry.replicas : nil }
     private var version: String? { live.map { DriftCorrection.version(of: $0, appliedAs: source.object) } }
 
     private func stateOfAppliedObject(now: Timestamp) -> State {

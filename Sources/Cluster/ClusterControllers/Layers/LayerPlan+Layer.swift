@@ -16,6 +16,7 @@ extension LayerPlan {
         let inventory: LayerInventory
         let map: ConfigMap?
         let snapshot: Snapshot
+        let earlier: EarlierValues
         private let hookClock: LayerHook.Clock
         /// The keys of the inventory that the manifests no longer have.
         private let dropped: [ObjectKey]
@@ -23,9 +24,9 @@ extension LayerPlan {
         /// that the cluster needs itself. An object that has moved to another layer is included until that layer has
         /// applied it.
         private(set) var former: [(key: ObjectKey, live: Unstructured)] = []
-        /// The former objects to delete, in the order of deletion.
+        /// The former objects to delete or to restore, in the order of deletion.
         private(set) var toPrune: [Unstructured] = []
-        /// The former objects that stay: those marked to be kept, and those whose deletion would cascade.
+        /// The former objects that stay: those marked to be kept, of unknown origin, or whose deletion would cascade.
         private(set) var leftBehind: [Unstructured] = []
         /// Set while it is unknown which former objects may be deleted. None is deleted then.
         private(set) var pruningBlocker: Wait?
@@ -40,7 +41,7 @@ extension LayerPlan {
         ///   - inventories: Those of all layers.
         init(
             _ name: String, in revision: ClusterRevision?, _ map: ConfigMap?, among inventories: [LayerInventory],
-            _ scope: ClusterScope, _ now: Timestamp
+            _ earlier: EarlierValues, _ scope: ClusterScope, _ now: Timestamp
         ) {
             let snapshot = scope.snapshot
             let known = (snapshot.index as? LayerIndex)?.layers[name]
@@ -57,7 +58,7 @@ extension LayerPlan {
             let objects = (revision == nil ? [] : manifests.objects).map { manifest in
                 LayerObject(
                     manifest, inventory.entries[manifest.key] ?? .init(), known?.comparisons[manifest.key],
-                    in: snapshot, now: now
+                    in: snapshot, earlier: earlier, now: now
                 ) { key in
                     // The data of another layer counts once it is applied, so that the new pods read it.
                     manifests.dataHashes[key] ?? inventories.lazy.compactMap { $0.entries[key]?.dataHash }.first
@@ -72,6 +73,7 @@ extension LayerPlan {
             self.inventory = inventory
             self.map = map
             self.snapshot = snapshot
+            self.earlier = earlier
             hookClock = LayerHook.Clock(now: now, timeout: scope.updatePolicy.layerTimeout)
             dropped = inventory.entries.keys.filter { !wanted.contains($0) }.sorted { left, right in
                 (LayerPlan.place(of: right.kind), right) < (LayerPlan.place(of: left.kind), left)
@@ -85,7 +87,8 @@ extension LayerPlan {
 
         private func formerObject(_ key: ObjectKey, in project: String) -> Unstructured? {
             guard let live = snapshot.object(appliedAs: key), live.label(LayerInventory.layerLabel) == name,
-                isRemoved || !manifests.contains(live.key), !live.isEssential(in: project)
+                isRemoved || !manifests.contains(live.key),
+                !live.isEssential(in: project) || earlier.record(of: live.key) != nil
             else { return nil }
             return live
         }
@@ -102,6 +105,14 @@ extension LayerPlan {
 
         var isEmpty: Bool { objects.isEmpty && manifests.hooks.isEmpty }
 
+        /// Whether an object of the layer may contain or own PersistentVolumeClaims, which then have to be watched.
+        var readsClaims: Bool {
+            (objects.map(\.key) + dropped).contains {
+                $0.kind == LayerPlan.statefulSet
+                    || [Place.namespace, .definition, .customResource].contains(LayerPlan.place(of: $0.kind))
+            }
+        }
+
         // MARK: Planning
 
         /// Decides what depends on other layers: which former objects go, and how far the operation has come.
@@ -115,18 +126,39 @@ extension LayerPlan {
                 pruningBlocker =
                     missingContent ?? present.compactMap(\.missingContent).first
                     ?? unlistedWait(among: (isRemoved ? all : [self]).flatMap(\.dropped))
+                if pruningBlocker == nil { pruningBlocker = unlistedWait(among: [ObjectKey(.volumeClaim, name: "")]) }
             }
             if pruningBlocker == nil, !former.isEmpty { divideFormerObjects(beside: present, among: all) }
             // Another layer with the same hooks is the same chart under a new name, which must not be uninstalled.
             runsHooks =
                 !isRemoved || !manifests.hooks.contains { hook in present.contains { $0.manifests.contains(hook.key) } }
+            // An uninstaller would destroy the workloads that are meant to stay.
+            let workloads = leftBehind.filter { $0.groupKind.group == APIGroup.apps }
+            if isRemoved, workloads.contains(where: { ObjectOrigin(of: $0, earlier) != .created }) { runsHooks = false }
             if missingContent == nil, missingSecrets.isEmpty { advanceOperation() }
         }
 
         private mutating func divideFormerObjects(beside present: [Layer], among all: [Layer]) {
-            let kept = all.flatMap(\.former).map(\.live).filter(\.isKept)
-            for (_, object) in former where !present.contains(where: { $0.manifests.needs(object.key) }) {
-                if isRetired || object.isLeftBehind(isLayerRemoved: isRemoved, beside: kept) {
+            // The claim of an ephemeral volume belongs to its pod, and is meant to go with it.
+            let claims = snapshot.list(GroupKind.volumeClaim).filter { $0.controllerReference?.kind != "Pod" }
+            let owners = claims.flatMap(\.ownerReferences)
+            let stays = { [earlier] (object: Unstructured) -> Bool in
+                let definedKind = GroupKind(
+                    object.spec["group"]?.stringValue ?? "", object.spec["names", "kind"]?.stringValue ?? "")
+                return object.isKept || object.holdsVolumes || ObjectOrigin(of: object, earlier) == .unknown
+                    || owners.contains { $0.uid == object.uid || $0.groupKind == definedKind }
+            }
+            let kept = all.flatMap(\.former).map(\.live).filter(stays) + claims
+            for (_, object) in former where !present.contains(where: { $0.manifests.contains(object.key) }) {
+                if !isRetired, ObjectOrigin(of: object, earlier) == .amended {
+                    if object.isKept || object.mayHaveMigratedData {
+                        leftBehind.append(object)
+                    } else {
+                        toPrune.append(object)
+                    }
+                } else if present.contains(where: { $0.manifests.needs(object.key) }) {
+                    continue
+                } else if isRetired || stays(object) || object.isLeftBehind(isLayerRemoved: isRemoved, beside: kept) {
                     leftBehind.append(object)
                 } else {
                     toPrune.append(object)

@@ -7,7 +7,8 @@ extension LayerPlan.Layer {
     var waits: [Wait] {
         if let wait = missingInput ?? applicationWait { return [wait] }
         if operation?.phase != .pre, let first = toPrune.first {
-            let message = "\(first.key) is being deleted because the layer \(name) no longer contains it"
+            let verb = ObjectOrigin(of: first, earlier) == .amended ? "restored" : "deleted"
+            let message = "\(first.key) is being \(verb) because the layer \(name) no longer contains it"
             return [Self.wait(forDeletionOf: first.key, first, message)]
         }
         if let wait = hookWait ?? pruningBlocker { return [wait] }
@@ -76,6 +77,7 @@ extension LayerPlan.Layer {
                 unblockedBy: "the API server accepts \(first)")
         }
         if let wait = unlistedWait(among: objects.map(\.key)) { return wait }
+        if let resize = objects.compactMap(\.resize).first { return resize.wait }
         return unestablished.map { wait(forReadinessOf: $0.key, blocker: "its kind is not served yet") }
     }
 

@@ -9,7 +9,7 @@ public import CorbelAPI
 ///     objects or progress that are not recorded  record them in its inventory
 ///     hooks that run before its objects          run them, in the phases of `LayerOperation`
 ///     objects missing, changed or drifted        apply them, then record what was applied; retry refused ones later
-///     objects that are in no layer               delete them, then drop their records; Namespaces and CRDs stay
+///     objects that are in no layer               delete or restore them by their origin, then drop their records
 ///     hooks that run after its objects           run them
 ///     objects that are not ready                 wait
 ///

@@ -46,6 +46,12 @@ public struct Decision {
         add(.delete(object.key, uid: object.uid, resourceVersion: object.resourceVersion), to: object.key)
     }
 
+    /// Deletes an object, but not the objects that it owns.
+    mutating func orphan(_ object: some Resource) {
+        guard !object.isDeleting else { return }
+        add(.orphan(object.key, uid: object.uid, resourceVersion: object.resourceVersion), to: object.key)
+    }
+
     /// Removes an object before anything else is written under its name.
     mutating func remove(_ key: ObjectKey) { mutations.append(.remove(key)) }
 

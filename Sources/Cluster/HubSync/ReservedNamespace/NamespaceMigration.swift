@@ -42,6 +42,7 @@ public enum NamespaceMigration {
         case Cluster.groupKind: return object.name == cluster
         case Role.groupKind, RoleBinding.groupKind: return isLabelled && object.name.hasPrefix("corbel:host:")
         case Secret.groupKind:
+            if object.name.hasPrefix("\(cluster).earlier.") { return true }
             // The cluster may no longer name a Secret that was once copied from the hub.
             let managers = (object.json["metadata", "managedFields"]?.arrayValue ?? []).map { $0["manager"] }
             return managers.contains("pivot") || managers.contains("site-link")

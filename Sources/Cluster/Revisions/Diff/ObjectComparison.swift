@@ -75,6 +75,7 @@ struct ObjectComparison {
     }
 
     private static func rule(from old: Unstructured, to new: Unstructured) -> ImpactRule {
+        if new.keepingVolumeSizes(of: old) != new { return FixedRule.volumeSize }
         if new.groupKind.group == APIGroup.apps, old.spec["template"] != new.spec["template"] {
             return FixedRule.podTemplate
         }
@@ -87,7 +88,9 @@ struct ObjectComparison {
         guard !dropped.isEmpty else { return [] }
         let remaining = newRevision.layers.flatMap(\.manifests).filter(\.hookEvents.isEmpty)
         let (keys, namespaces) = (Set(remaining.map(\.key)), Set(remaining.map(\.namespace)))
-        let kept = oldRevision.layers.flatMap(\.manifests).filter { $0.isKept && !keys.contains($0.key) }
+        let kept = oldRevision.layers.flatMap(\.manifests).filter {
+            ($0.isKept || $0.holdsVolumes || !$0.claimTemplates.isEmpty) && !keys.contains($0.key)
+        }
         let isRemoved = !newRevision.layers.contains { $0.name == layer.name }
         return dropped.map { object in
             let isNeeded =
@@ -95,8 +98,12 @@ struct ObjectComparison {
             let (outcome, rule): (String?, ImpactRule) =
                 if isNeeded || object.isEssential(in: newRevision.namespace) {
                     ("still in use", FixedRule.objectInUse)
+                } else if object.holdsVolumes {
+                    ("left behind", FixedRule.volumeKept)
                 } else if object.isLeftBehind(isLayerRemoved: isRemoved, beside: kept) {
                     ("left behind", object.isKept ? FixedRule.objectKept : FixedRule.holderKept)
+                } else if object.looksLikeAmendment {
+                    ("restored", FixedRule.objectAmended)
                 } else {
                     (nil, FixedRule.objectDeleted)
                 }

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Distributions
 
-/// What a reviewer should not overlook among the changed objects: new container images, new privileges, and volumes
-/// that are deleted.
+/// What a reviewer should not overlook among the changed objects: new container images, new privileges, and data
+/// that is deleted.
 enum Highlights {
     /// The pod's fields that share something of the host, with the words for them.
     private static let hostNamespaces = [
@@ -109,15 +109,8 @@ enum Highlights {
     /// Returns the data that goes with an object that is deleted.
     private static func dataLoss(_ object: Unstructured) -> String? {
         switch object.kind {
-        case "PersistentVolumeClaim": "is deleted, and so is its volume's data unless the reclaim policy is Retain"
-        case "PersistentVolume" where object.spec["persistentVolumeReclaimPolicy"] == "Delete":
-            "is deleted, with its data"
-        case "StatefulSet" where object.spec["persistentVolumeClaimRetentionPolicy", "whenDeleted"] == "Delete":
-            "is deleted, with the PersistentVolumeClaims of its pods"
-        case "VirtualMachine" where object.spec["dataVolumeTemplates"] != nil: "is deleted, with its disks"
         case "Secret": "is deleted, with its passwords or keys"
-        case "DataVolume": "is deleted, with its data"
-        case "Namespace": "is deleted, with every PersistentVolumeClaim and all else in it"
+        case "Namespace": "is deleted, with everything in it, unless it has a PersistentVolumeClaim"
         case "CustomResourceDefinition": "is deleted, with every object of its kind"
         default: nil
         }

@@ -98,7 +98,7 @@ struct RestoredObjects {
         case .update(let object), .updateStatus(let object): try await write(object)
         case .delete(let key, _, _), .remove(let key): try await remove(key)
         case .event: break
-        case .create, .evict, .applyManifest: preconditionFailure("a restore only changes and deletes objects")
+        case .create, .orphan, .evict, .applyManifest: preconditionFailure("a restore only changes and deletes objects")
         }
     }
 

@@ -147,6 +147,7 @@ struct SimulatedAPIServer {
         case .update(let object): return try update(object, now: now)
         case .updateStatus(let object): return try updateStatus(object)
         case .delete(let key, let uid, let version): try delete(key, uid: uid, version: version, now: now)
+        case .orphan(let key, let uid, let version): try orphan(key, uid: uid, version: version, now: now)
         case .remove(let key): try remove(key, now: now)
         case .evict(let key, let uid): try evict(key, uid: uid, now: now)
         case .applyManifest(let manifest, _, _): return apply(manifest, now: now)
@@ -220,6 +221,16 @@ struct SimulatedAPIServer {
             throw StatusError(.conflict, "\(key) has been modified")
         }
         delete(object, now: now)
+    }
+
+    private mutating func orphan(_ key: ObjectKey, uid: String, version: String, now: Timestamp) throws(StatusError) {
+        guard snapshot[key]?.resourceVersion == version else { throw StatusError(.conflict, "\(key) has changed") }
+        for dependent in (dependents[uid] ?? []).sorted() {
+            guard var object = snapshot[dependent] else { continue }
+            object.ownerReferences.removeAll { $0.uid == uid }
+            _ = store(object)
+        }
+        try delete(key, uid: uid, version: version, now: now)
     }
 
     private mutating func remove(_ key: ObjectKey, now: Timestamp) throws(StatusError) {

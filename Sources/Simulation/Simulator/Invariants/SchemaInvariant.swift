@@ -34,7 +34,7 @@ struct SchemaInvariant: Invariant {
             var written = present
             written.json["status"] = object.json["status"]
             return problems(of: written, present, server, author)
-        case .delete, .remove, .evict, .applyManifest, .event: return []
+        case .delete, .orphan, .remove, .evict, .applyManifest, .event: return []
         }
     }
 

@@ -4,9 +4,16 @@ import CorbelAPI
 /// A model of the StatefulSet controller. Volumes are local: they stay on the node where their pod first ran.
 extension SimulatedWorld {
     mutating func step(statefulSet set: Unstructured, at site: Int) {
-        let own = pods(of: set, at: site)
         let template = Self.hash(ofTemplate: set)
         let names = (0..<max(0, set.replicas)).map { "\(set.name)-\($0)" }
+        // A StatefulSet that replaces another one adopts its pods.
+        for name in names {
+            let found = sites[site].apiServer.snapshot.get(Pod.self, namespace: set.namespace, name: name)
+            guard var pod = found, pod.controllerReference == nil else { continue }
+            pod.setController(set)
+            sites[site].apiServer.put(pod, now: now)
+        }
+        let own = pods(of: set, at: site)
         let surplus = own.last { !names.contains($0.name) && !$0.isDeleting }
         if set.spec["volumeClaimTemplates"]?.arrayValue?.isEmpty == false {
             for pod in own { sites[site].volumeNodes[pod.key] = pod.nodeName ?? sites[site].volumeNodes[pod.key] }

@@ -56,7 +56,7 @@ struct RevisionDiffTests {
         func object(_ name: String, _ replicas: Int) -> Unstructured {
             Unstructured(json: [
                 "apiVersion": "apps/v1", "kind": "Deployment", "metadata": ["name": .string(name), "namespace": "x"],
-                "spec": ["replicas": JSONValue(replicas)],
+                "spec": ["replicas": JSONValue(replicas), "template": [:]],
             ])
         }
         var fixture = fixture

@@ -120,12 +120,16 @@ struct LayerSiteTests {
         (try? await site.get(ObjectKey(Self.pool, name: name)))?.spec["size"]?.intValue
     }
 
-    @Test("A chart's hooks run first, its custom resources are repaired and pruned, and kept objects outlive it")
-    func followsChart() async throws {
-        let runner = ControllerRunner(
+    private func makeRunner() -> ControllerRunner {
+        ControllerRunner(
             client: site, reconcilers: [OwnLayers(namespace: namespace)], time: SystemClock(), random: SystemRandom(),
             name: "test", logger: Logger(label: "test"),
             layerContent: { [blobs] blob in blobs.stored.withLock { $0[blob.digest] } ?? [] })
+    }
+
+    @Test("A chart's hooks run first, its custom resources are repaired and pruned, and kept objects outlive it")
+    func followsChart() async throws {
+        let runner = makeRunner()
         let (hook, kept) = (Pod.key(namespace: target, name: "migrate"), ConfigMap.key(namespace: target, name: "keys"))
         try await run(1, chart + [pool("b")])
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -155,5 +159,122 @@ struct LayerSiteTests {
             #expect(try await !site.get(Namespace.key(name: target)).isDeleting)
             group.cancelAll()
         }
+    }
+}
+
+// What a layer leaves of the objects of others, and of volumes.
+extension LayerSiteTests {
+    /// Runs a new leader, which knows nothing of the previous one, until the condition holds.
+    private func reconcile(until condition: @Sendable () async throws -> Bool) async throws {
+        let runner = makeRunner()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await runner.run() }
+            try await until { try await condition() }
+            group.cancelAll()
+        }
+    }
+
+    private func workload(_ kind: String, _ spec: JSONValue) -> Unstructured {
+        object("apps/v1", kind, "db", ["corbel.dev/skip-readiness": "true"], spec: spec)
+    }
+
+    private var workloadSpec: JSONValue {
+        let container: JSONValue = ["name": "db", "image": "db:1", "args": ["a"], "ports": [["containerPort": 53]]]
+        let pod: JSONValue = ["nodeSelector": ["os": "linux"], "containers": [container]]
+        return [
+            "replicas": 2, "selector": ["matchLabels": ["app": "db"]],
+            "template": ["metadata": ["labels": ["app": "db"]], "spec": pod],
+        ]
+    }
+
+    private func secret(_ name: String, _ data: JSONValue) -> Unstructured {
+        var secret = object("v1", "Secret", name)
+        secret.json["data"] = data
+        return secret
+    }
+
+    @Test("A layer deletes what it has created, restores what it has amended, and leaves the rest")
+    func restoresEarlierValues() async throws {
+        _ = try await site.create(Namespace(name: target), by: "test")
+        let deployment = try await site.apply(object("apps/v1", "Deployment", "db", spec: workloadSpec), by: "test")
+        let login = try await site.apply(secret("login", ["a": "b2xk"]), by: "test")
+        let own = secret("own", ["a": "bmV3"])
+        var old = secret("old", ["a": "bmV3"])
+        old.labels = ["corbel.dev/layer": "chart"]
+        _ = try await site.apply(old, by: LayerReconciler.fieldManager)
+        let container: JSONValue = [
+            "name": "db", "image": "db:2", "args": ["b"], "livenessProbe": ["tcpSocket": ["port": 53]],
+            "ports": [["containerPort": 53, "protocol": "UDP"]],
+        ]
+        let pod: JSONValue = ["nodeSelector": ["zone": "a"], "containers": [container, ["name": "b", "image": "b"]]]
+        let amending = [
+            workload("Deployment", ["replicas": 3, "template": ["spec": pod]]), own, old,
+            secret("login", ["a": "bmV3", "b": "bmV3"]),
+        ]
+        try await run(1, amending)
+        try await reconcile { try await site.get(deployment.key).spec["replicas"] == 3 }
+        #expect(try await !site.get(login.key).json.encodedText.contains("b2xk"))
+
+        try await run(2, [workload("Deployment", ["replicas": 4]), secret("login", ["b": "bmV3"]), own, old])
+        try await reconcile { try await site.get(deployment.key).spec["replicas"] == 4 }
+        #expect(try await site.get(deployment.key).spec["template"] == deployment.spec["template"])
+        #expect(try await site.get(login.key).json["data"] == ["a": "b2xk", "b": "bmV3"])
+
+        try await run(3, amending)
+        try await reconcile { try await site.get(deployment.key).spec["replicas"] == 3 }
+        try await patch(login.key, ["data": ["c": "Yw=="]])
+        try await run(4, nil)
+        try await reconcile {
+            let records = try await site.list(Secret.groupKind, ListOptions(namespace: namespace)).items
+            return try await !site.exists(own.key) && records.isEmpty
+        }
+        let restored = try await site.get(deployment.key)
+        #expect(restored.spec == deployment.spec && !restored.json.encodedText.contains("corbel"))
+        #expect(try await site.get(login.key).json["data"] == ["a": "b2xk", "c": "Yw=="])
+        #expect(try await site.exists(old.key))
+    }
+
+    @Test("The volumes of a StatefulSet grow, and neither a revert nor a removal takes anything from them")
+    func growsVolumes() async throws {
+        var storage = object("storage.k8s.io/v1", "StorageClass", target)
+        storage.namespace = ""
+        storage.json["provisioner"] = "example.com/a"
+        storage.json["allowVolumeExpansion"] = true
+        _ = try await site.apply(storage, by: "test")
+        func claimSpec(_ size: JSONValue) -> JSONValue {
+            [
+                "accessModes": ["ReadWriteOnce"], "storageClassName": .string(target),
+                "resources": ["requests": ["storage": size]],
+            ]
+        }
+        func manifests(_ size: JSONValue) -> [Unstructured] {
+            var spec = workloadSpec
+            spec["replicas"] = nil
+            spec["volumeClaimTemplates"] = [["metadata": ["name": "data"], "spec": claimSpec(size)]]
+            return [workload("StatefulSet", spec), object("v1", "Namespace", target)]
+        }
+        let set = manifests("1Gi")[0].key
+        try await run(1, manifests("1Gi"))
+        try await reconcile { try await site.exists(set) }
+        try await patch(set, ["spec": ["replicas": 3]])
+        let claim = object("v1", "PersistentVolumeClaim", "data-db-0", spec: claimSpec("1Gi"))
+        _ = try await site.apply(claim, by: "test")
+        try await patch(claim.key, ["status": ["phase": "Bound"]], .status)
+
+        for (sequence, size) in [(2, JSONValue.string("2Gi")), (3, .string("1Gi"))] {
+            try await run(sequence, manifests(size))
+            try await reconcile { try await site.get(set).finalizers == ["orphan"] }
+            // This control plane has no garbage collector.
+            try await patch(set, ["metadata": ["finalizers": []]])
+            try await reconcile { try await site.find(set)?.claimTemplates.first?.requestedStorage == size }
+            #expect(try await site.get(set).spec["replicas"] == 3)
+            #expect(try await site.get(claim.key).requestedStorage == "2Gi")
+        }
+
+        try await run(4, nil)
+        let inventory = ConfigMap.key(namespace: namespace, name: ObjectName.inventory("chart", of: "shop"))
+        try await reconcile { ConfigMap(try await site.get(inventory)).data["operation"]?.contains("done") == true }
+        #expect(try await !site.exists(set))
+        #expect(try await !site.get(Namespace.key(name: target)).isDeleting)
     }
 }
