@@ -1,5 +1,5 @@
 import CorbelAPI
-import Effects
+public import Effects
 import YAML
 
 /// A chart without the schemas that would make Helm read a file or a URL.
@@ -88,5 +88,15 @@ struct ConfinedChart {
             found += strings(named: keys, in: value)
         }
         return found
+    }
+}
+
+extension Helm {
+    /// Returns the files that Helm gets of a packaged chart, by their paths within it. Subcharts are directories.
+    ///
+    /// - Throws: `invalid` if an archive is damaged or too large.
+    public static func files(ofChart package: [UInt8], commands: any CommandRunner) async throws -> [String: [UInt8]] {
+        let files = try await ConfinedChart(package: package, context: [], commands: commands).archive.files
+        return Dictionary(files.map { (String($0.key.trimmingPrefix("chart/")), $0.value) }) { $1 }
     }
 }

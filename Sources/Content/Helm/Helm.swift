@@ -125,7 +125,7 @@ public struct Helm: Sendable {
         let chart = try await workers.run(Self.confining, WorkerMessage(blobs: [archive, context]))
         let options =
             [
-                "template", "--include-crds", "--skip-tests", "--values=-", "--namespace=\(release.namespace)",
+                "template", "--include-crds", "--values=-", "--namespace=\(release.namespace)",
                 "--kube-version=\(release.kubernetesVersion)",
             ] + release.apiVersions.map { "--api-versions=\($0)" } + (release.revision > 1 ? ["--is-upgrade"] : [])
         // The values may be secret, so they are neither an argument nor a file.

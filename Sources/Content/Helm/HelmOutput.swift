@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 import YAML
 
 /// Reads the output of `helm template`.
@@ -12,7 +12,7 @@ enum HelmOutput {
         let lastOfCRDs = sections.lastIndex { isInCRDs($0.source) } ?? -1
         var (objects, footprint) = ([Unstructured](), 0)
         for (index, section) in sections.enumerated() {
-            for var object in try self.objects(in: section.text, from: section.source) where !isTest(object) {
+            for var object in try self.objects(in: section.text, from: section.source) {
                 // Helm never deletes these, because the custom resources would go with them.
                 if index <= lastOfCRDs { object.annotations["helm.sh/resource-policy"] = "keep" }
                 // The limits of YAML apply to each template, and aliases multiply what a template has.
@@ -59,14 +59,17 @@ enum HelmOutput {
             throw StatusError(.invalid, "\(source) renders invalid YAML: \(error.message)")
         }
         let objects = documents.flatMap(\.value.listedObjects).filter { $0 != [:] }.map { Unstructured(json: $0) }
+            .filter { !$0.isHelmTest }
         guard objects.allSatisfy({ !$0.apiVersion.isEmpty && !$0.kind.isEmpty }) else {
             throw StatusError(.invalid, "\(source) renders a document without apiVersion or kind")
         }
         return objects
     }
+}
 
-    /// Whether the object is only for `helm test`. `--skip-tests` does not look into lists.
-    private static func isTest(_ object: Unstructured) -> Bool {
-        object.annotation("helm.sh/hook")?.split(separator: ",").allSatisfy { $0.contains("test") } == true
+extension Unstructured {
+    /// Whether the object is only for `helm test`. Helm's `--skip-tests` also drops hooks that have further events.
+    public var isHelmTest: Bool {
+        annotation("helm.sh/hook")?.lowercased().split(separator: ",").allSatisfy { $0.contains("test") } == true
     }
 }

@@ -12,7 +12,12 @@ extension PackDraft {
         let commands = SubprocessRunner(createsProcessGroups: false)
         let archive = try await TarArchive(compressed: input.blob, commands: commands)
         let palette = input.json["isChart"] == true ? nil : PalettePack(archive: archive, commands: commands)
-        let draft = try await palette?.draft() ?? PackDraft(chart: try Chart(archive, bytes: input.blob))
+        let draft =
+            if let palette {
+                try await palette.draft()
+            } else {
+                PackDraft(chart: try await Chart(archive, bytes: input.blob, commands: commands))
+            }
         let types = JSONValue(draft.blobs.map(\.descriptor.mediaType.description))
         return WorkerMessage(
             ["pack": draft.pack.json, "warnings": JSONValue(draft.warnings), "types": types],

@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Helm
 import YAML
 
 extension PackDraft {
@@ -20,12 +21,12 @@ extension PackDraft {
 
     private mutating func warn(_ text: String, _ objects: [Unstructured]) {
         guard !objects.isEmpty else { return }
-        warnings.append("\(text): \(objects.map { "\($0.kind) \($0.name)" }.joined(separator: ", "))")
+        warnings.append("\(text): \(objects.map { "\($0.kind) \($0.shownName)" }.joined(separator: ", "))")
     }
 }
 
 extension Unstructured {
-    fileprivate var isHelmTest: Bool { annotation("helm.sh/hook")?.hasPrefix("test") == true }
+    fileprivate var shownName: String { name.isEmpty ? json["metadata", "generateName"]?.stringValue ?? "" : name }
 
     /// Moves a Secret's values with macros from `data` to `stringData`, because base64 would hide them from expansion.
     fileprivate var withDecodedMacros: Unstructured {

@@ -29,6 +29,15 @@ extension PackDraft {
     }
 }
 
+extension Pack {
+    /// The spec without the charts' `valueKeys`, which each release of Corbel may find differently in the same chart.
+    fileprivate var comparedSpec: JSONValue {
+        var pack = self
+        for index in pack.charts.indices { pack.charts[index].valueKeys = [] }
+        return pack.spec
+    }
+}
+
 extension ResourceClient {
     /// Returns the Pack that pushing `pack` to a project would replace; `nil` if its version is new.
     ///
@@ -41,7 +50,7 @@ extension ResourceClient {
                 "the pack \(pack.packName) \(pack.version) is being deleted, and stays only while it is in use",
                 hint: "push a new version; or push this one again once no cluster uses it and it is gone")
         }
-        guard existing == nil || existing?.spec == pack.spec || isForced else {
+        guard existing == nil || existing?.comparedSpec == pack.comparedSpec || isForced else {
             throw UserFacingError(
                 "the pack \(pack.packName) \(pack.version) exists with other content",
                 hint: "push a new version; or pass --force, which updates all clusters that use this one")

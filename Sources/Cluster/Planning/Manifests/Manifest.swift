@@ -31,17 +31,18 @@ public struct Manifest: Sendable, Hashable {
 extension Manifest {
     /// Parses YAML documents or a sequence of JSON objects. A `List` is replaced by its items.
     ///
-    /// - Parameter isStrict: Whether to refuse duplicate keys in YAML. The manifests of other projects may have them.
+    /// - Parameter isStrict: Whether to refuse duplicate keys in YAML, `{}`, and `generateName` in place of a name.
+    ///   The manifests of other projects may have them.
     /// - Throws: `UserFacingError` that names the file, the line and the object.
     public static func parse(_ text: String, file: String, isStrict: Bool = true) throws -> [Manifest] {
         var manifests: [Manifest] = []
         for (value, line) in try documents(of: text, file: file, isStrict: isStrict) {
             // Helm prints these lines before the manifests of a chart that it has pulled from an OCI registry.
             if value.objectValue?.keys == ["Digest", "Pulled"] { continue }
-            for object in value.listedObjects {
+            for object in value.listedObjects where isStrict || object != [:] {
                 let manifest = Manifest(
                     object: Unstructured(json: object), file: file, line: line, position: manifests.count + 1)
-                try manifest.validate()
+                try manifest.validate(needsName: isStrict || object["metadata", "generateName"]?.stringValue == nil)
                 manifests.append(manifest)
             }
         }
@@ -104,7 +105,7 @@ extension Manifest {
     private static let templateHint =
         "quote macros, and render other templates first, for example with `helm template`"
 
-    private func validate() throws {
+    private func validate(needsName: Bool) throws {
         guard object.json.objectValue != nil else {
             throw failure("must be an object, not \(object.json.typeName)")
         }
@@ -112,7 +113,7 @@ extension Manifest {
             throw failure("apiVersion: is required, such as corbel.dev/v1alpha1")
         }
         guard !object.kind.isEmpty else { throw failure("kind: is required, such as EdgeCluster") }
-        guard !object.name.isEmpty else { throw failure("metadata.name: is required") }
+        if needsName, object.name.isEmpty { throw failure("metadata.name: is required") }
     }
 
     private func failure(_ problem: String) -> UserFacingError {

@@ -11,6 +11,7 @@ import YAML
 struct MetricsServer {
     /// The name of the layer, and of the packs and charts that take its place.
     static let name = "metrics-server"
+    static let apiName = "v1beta1.metrics.k8s.io"
     /// The paths of the values in the Kubernetes layer.
     static let enabledPath = ["metricsServer", "enabled"]
     static let imagePath = ["metricsServer", "image"]
@@ -42,6 +43,9 @@ struct MetricsServer {
     private mutating func reject(_ path: [String], _ kubernetes: LayerSource, _ allowed: String) {
         problems.append(kubernetes.problem(.invalidValue, path: path.joined(separator: "."), "must be \(allowed)"))
     }
+
+    /// Whether the object registers the Metrics API, which only one server can provide.
+    static func isAPI(_ object: Unstructured) -> Bool { object.kind == "APIService" && object.name == apiName }
 
     private static func isProvided(by source: LayerSource) -> Bool {
         source.layer.name == name || source.pack?.packName == name || source.charts.contains { $0.name == name }

@@ -26,6 +26,13 @@ struct ObjectPlacement {
             // An exported Secret has a copy of its data there, which no placeholder hides.
             let copy = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"]
             if object.hasKind(Secret.groupKind), object.json[path: copy] != nil { object.json[path: copy] = nil }
+            if object.name.isEmpty, let prefix = object.json["metadata", "generateName"]?.stringValue,
+                !prefix.isEmpty, !prefix.hasPlaceholder
+            {
+                // Server-side apply needs a name.
+                let hash = StableHash.of("\(layers[layer].layer.name) \(object.json.encodedText)".utf8)
+                object.name = "\(prefix.prefix(46))\(String(hash, radix: 36).suffix(6))"
+            }
             if clusterScoped.contains(object.groupKind) {
                 object.json["metadata", "namespace"] = nil
             } else if object.namespace.isEmpty, !object.name.isEmpty, let namespace {
@@ -84,7 +91,10 @@ struct ObjectPlacement {
         } else {
             let pack = layers[layer].layer.pack?.name
             let isSamePack = place.layer != layer && pack != nil && pack == layers[place.layer].layer.pack?.name
-            let remedy = isSamePack ? ": give each use of the pack its own pack.releaseNameOverride" : ""
+            var remedy = isSamePack ? ": give each use of the pack its own pack.releaseNameOverride" : ""
+            if pack == nil, place.layer != layer, layers[layer].layer.name == MetricsServer.name {
+                remedy = ": set `metricsServer: {enabled: false}` in the Kubernetes layer to use your own"
+            }
             errors.append((.string(object.key.description), "layer \(owner) already has this object\(remedy)"))
         }
     }

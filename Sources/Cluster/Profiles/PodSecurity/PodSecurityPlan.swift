@@ -80,7 +80,8 @@ struct PodSecurityPlan {
         if defaultLevel != .privileged { levels[PodSecurityLevel.exemptNamespace] = .privileged }
         for (source, layer) in zip(sources, layers) {
             let messages = layer.manifests.compactMap { refusal(of: $0, levels: levels) }
-            warnings += messages.prefix(10).map { source.warning(.podSecurity, $0) }
+            let more = messages.count > 10 ? ["Pod Security refuses \(messages.count - 10) more workloads"] : []
+            warnings += (Array(messages.prefix(10)) + more).map { source.warning(.podSecurity, $0) }
         }
     }
 

@@ -51,7 +51,28 @@ struct UnreadValues {
     var warnings: [Finding] {
         let paths = unread(in: source.values, at: [])
         let more = paths.count > Self.limit ? ["nothing reads \(paths.count - Self.limit) more values"] : []
-        return (paths.prefix(Self.limit).map(message) + more).map { source.warning(.unreadValue, $0) }
+        return (paths.prefix(Self.limit).map(message) + more).map { source.warning(.unreadValue, $0) } + unchecked
+    }
+
+    /// The warnings for charts that get values, although their pack does not record which they read.
+    private var unchecked: [Finding] {
+        source.charts.filter(\.valueKeys.isEmpty).compactMap { chart in
+            let path = [chart.section.rawValue, chart.name]
+            guard source.values[path: path] != source.defaults[path: path] else { return nil }
+            let message =
+                "the names below \(path.joined(separator: ".")) are not checked, because the pack does not list the "
+                + "chart's values: push the chart again"
+            return source.warning(.uncheckedSchema, message)
+        }
+    }
+
+    private static func isMistyped(_ name: String, for known: String) -> Bool {
+        // Pairs such as `ipv4` and `ipv6`, or `minSize` and `maxSize`, are alike on purpose.
+        let stems = [name, known].map { $0.replacing("min", with: "max").map { $0.isNumber ? "0" : $0 } }
+        if stems[0] == stems[1] { return false }
+        // Short names are all alike, unless they have the same letters.
+        let letters = [name, known].map { $0.lowercased().filter { $0 != "-" && $0 != "_" }.sorted() }
+        return letters[0] == letters[1] || name.count > 5 && name.isNear(known)
     }
 
     /// - Parameter isRead: Whether a template takes all of `tree`. Then only a name that is nearly a known one counts.
@@ -63,9 +84,7 @@ struct UnreadValues {
                 let known = readers.filter { $0.count > parent.count && $0.starts(with: parent) }.map {
                     $0[parent.count]
                 }
-                // Short names are all alike, unless they have the same letters.
-                let isMistyped = known.contains { name.count > 5 && name.isNear($0) || name.sorted() == $0.sorted() }
-                return !isRead || isMistyped ? [path] : []
+                return !isRead || Set(known).contains { Self.isMistyped(name, for: $0) } ? [path] : []
             }
             let isReadWhole = isRead || readers.contains(path)
             // Such as `agent: IMAGE` for `agent: {uri: IMAGE}`. Other sections may take a text in place of a map.
@@ -87,7 +106,8 @@ struct UnreadValues {
             return "the value \(text(path)) has no effect, because it must be a map; set \(text(field)) instead"
         }
         let below = readers.filter { $0.count >= path.count && $0.starts(with: parent) }
-        let nearest = Set(below.map { $0[parent.count] }).sorted().map { ($0, name.editDistance(to: $0)) }
+        let nearest = Set(below.map { $0[parent.count] }).sorted()
+            .map { ($0, name.lowercased().editDistance(to: $0.lowercased())) }
             .min { $0.1 < $1.1 }.map { parent + [$0.0] }
         // A common mistake is to write a chart's value at the top, as in Helm.
         let moved = parent.isEmpty ? readers.first { $0.count >= 3 && $0[2] == name }.map { Array($0.prefix(3)) } : nil

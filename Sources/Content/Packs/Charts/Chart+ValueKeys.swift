@@ -4,18 +4,27 @@ extension Chart {
     /// The most paths that a pack lists for a chart, and their greatest depth.
     private static let pathLimit = (count: 4000, depth: 10)
 
-    /// The dotted paths of the values that the chart may read, each with all below it; empty if it may read any.
+    /// The dotted paths of the values that the chart may read, each with all below it. `.` is the path of all values.
+    /// The list is empty if the chart's defaults cannot be read.
     var valueKeys: [String] {
-        let paths = (Self.readPaths(in: files, depth: 0) ?? []).map { $0.split(separator: ".") }.filter { !$0.isEmpty }
+        let found = Self.readPaths(in: unpackedFiles, depth: 0) ?? []
+        let components = { (path: String) in path.split(separator: ".").filter { $0 != ValueMentions.testMark } }
+        var parents: Set<[Substring]> = []
+        for path in found.map(components) {
+            parents.formUnion(path.indices.prefix(Self.pathLimit.depth).map { Array(path[..<$0]) })
+        }
+        // A template that only tests whether a mapping is there does not read what else is in it.
+        let paths = found.filter { !$0.hasSuffix(ValueMentions.testMark) || !parents.contains(components($0)) }
+            .map(components)
         var keys: Set<String> = []
         for depth in (1...Self.pathLimit.depth).reversed() {
-            keys = Set(paths.map { $0.prefix(depth).joined(separator: ".") })
+            keys = Set(paths.map { $0.isEmpty ? "." : $0.prefix(depth).joined(separator: ".") })
             if keys.count <= Self.pathLimit.count { break }
         }
         return keys.sorted()
     }
 
-    /// Returns the paths that a chart or a subchart may read; `nil` if it may read any.
+    /// Returns the paths that a chart or a subchart may read; `nil` if they are unknown.
     ///
     /// - Parameter inherited: What the named templates of the charts above it mention, since it can include them.
     private static func readPaths(in files: [String: [UInt8]], inherited: Set<String> = [], depth: Int) -> Set<String>?
@@ -26,14 +35,14 @@ extension Chart {
             paths.formUnion(Self.paths(in: schema, at: []) { $0["properties"] })
         }
         var named = inherited
-        // Values may be templates too, and the templates of a library chart read the values of the chart that uses it.
-        for (path, content) in templates(in: files) {
-            let mentioned = mentionedKeys(in: content)
-            if mentioned.contains(""), path.hasPrefix("templates/") { return nil }
+        // Values and other files may be templates too, and a library chart reads the values of the chart that uses it.
+        for (path, content) in files where !path.hasSuffix(".md") {
+            if path.hasPrefix("charts/"), !path.contains("/templates/") { continue }
+            var mentioned = ValueMentions.paths(in: content)
+            if !path.hasPrefix("templates/") { mentioned.remove(".") }
             paths.formUnion(mentioned)
             if path.hasPrefix("templates/_") { named.formUnion(mentioned) }
         }
-        if paths.contains(".") { return nil }
         return paths.union(subchartPaths(in: files, inherited: named, depth: depth)).subtracting([""])
     }
 
@@ -51,21 +60,18 @@ extension Chart {
         return isRead.filter(\.1).map(\.0)
     }
 
-    private var templates: [String: [UInt8]] { Self.templates(in: files) }
-
-    private static func templates(in files: [String: [UInt8]]) -> [String: [UInt8]] {
+    private var templates: [String: [UInt8]] {
         files.filter { $0.key == "values.yaml" || "/\($0.key)".contains("/templates/") }
     }
 
-    /// Returns the paths of a tree's leaves. An object that has a key with a dot is a leaf, and as the root it is `.`.
+    /// Returns the paths of a tree's leaves. A key with a dot has no path, so that of its object stands for it.
     private static func paths(in tree: JSONValue, at path: [String], fields: (JSONValue) -> JSONValue?) -> [String] {
         guard let object = fields(tree)?.objectValue, !object.isEmpty, path.count < pathLimit.depth else {
             return [path.joined(separator: ".")]
         }
-        if object.keys.contains(where: { $0.contains(".") }) {
-            return [path.isEmpty ? "." : path.joined(separator: ".")]
+        return object.flatMap { key, value -> [String] in
+            key.contains(".") ? [path.joined(separator: ".") + "."] : paths(in: value, at: path + [key], fields: fields)
         }
-        return object.flatMap { paths(in: $0.value, at: path + [$0.key], fields: fields) }
     }
 
     /// Returns the paths below the names and aliases of the subcharts, and the values that enable subcharts.
@@ -92,20 +98,5 @@ extension Chart {
         }
         let undeclared = read.keys.filter { name in !declared.contains { $0["name"]?.stringValue == name } }
         return named + undeclared.flatMap { paths(of: $0, below: $0) }
-    }
-
-    /// Returns each PATH of `.Values.PATH` and `.Values "PATH"`, and an empty key for any other use of `.Values`.
-    private static func mentionedKeys(in template: [UInt8]) -> Set<String> {
-        var keys: Set<String> = []
-        var rest = template[...]
-        while let dot = rest.firstIndex(of: UInt8(ascii: ".")) {
-            rest = rest[(dot + 1)...]
-            guard rest.starts(with: "Values".utf8) else { continue }
-            let following = String(repairing: rest.dropFirst("Values".count).prefix(256))
-            let match = following.prefixMatch(of: #/\)?\.(\w+(?:\.\w+)*)| +"([^"]+)"/#)?.output
-            let key = String(match?.1 ?? match?.2 ?? "")
-            keys.insert(key.hasPrefix("AsMap") ? "" : key)
-        }
-        return keys
     }
 }

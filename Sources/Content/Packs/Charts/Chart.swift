@@ -15,18 +15,20 @@ public struct Chart: Sendable {
     let metadata: JSONValue
     /// The files by their paths within the chart.
     let files: [String: [UInt8]]
+    /// The same with a directory for each packaged subchart.
+    let unpackedFiles: [String: [UInt8]]
 
     /// Reads a package. Its bytes stay as they are, so it keeps the digest that its repository has published.
     ///
     /// - Throws: `invalid` if the bytes are not a chart that can be installed.
     public init(package bytes: [UInt8], commands: any CommandRunner) async throws {
-        try self.init(try await TarArchive(compressed: bytes, commands: commands), bytes: bytes)
+        try await self.init(TarArchive(compressed: bytes, commands: commands), bytes: bytes, commands: commands)
     }
 
     /// Reads the output of `helm package` and removes its timestamps, so that the same files give the same digest.
     public init(normalizing bytes: [UInt8], commands: any CommandRunner) async throws {
         let archive = try await TarArchive(compressed: bytes, commands: commands)
-        try self.init(archive, bytes: try await archive.compressed(by: commands))
+        try await self.init(archive, bytes: archive.compressed(by: commands), commands: commands)
     }
 
     /// Creates a chart with one template.
@@ -36,10 +38,10 @@ public struct Chart: Sendable {
             "\(name)/Chart.yaml": Array(metadata.yamlText.utf8),
             "\(name)/templates/manifest.yaml": Array(template.utf8),
         ])
-        try self.init(archive, bytes: try await archive.compressed(by: commands))
+        try await self.init(archive, bytes: archive.compressed(by: commands), commands: commands)
     }
 
-    init(_ archive: TarArchive, bytes: [UInt8]) throws {
+    init(_ archive: TarArchive, bytes: [UInt8], commands: any CommandRunner) async throws {
         var files: [String: [UInt8]] = [:]
         // Like Helm, this ignores the name of the top directory. If that is `.`, the paths come without it.
         let depth = archive.files["Chart.yaml"] == nil ? 1 : 0
@@ -59,6 +61,8 @@ public struct Chart: Sendable {
         self.version = version.stringValue ?? version.encodedText
         self.metadata = metadata
         self.files = files
+        let hasPackages = files.keys.contains { $0.hasPrefix("charts/") && $0.hasSuffix(".tgz") }
+        unpackedFiles = hasPackages ? try await Helm.files(ofChart: bytes, commands: commands) : files
     }
 
     /// Returns `nil` if the file is not YAML.

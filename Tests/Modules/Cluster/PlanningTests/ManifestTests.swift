@@ -6,6 +6,14 @@ import Testing
 
 @Suite("Manifests")
 struct ManifestTests {
+    @Test("A pack takes Helm's output with generated names, and hooks that share a name")
+    func acceptsHooks() throws {
+        let hook = "name: a, annotations: {helm.sh/hook: pre-install}"
+        let text = ["generateName: a-", "generateName: a-", "name: a", hook]
+            .map { "---\n{apiVersion: v1, kind: ConfigMap, metadata: {\($0)}}\n" }.joined()
+        #expect(try Manifest.objectsOfPack(Manifest.parse(text + "---\n{}", file: "x", isStrict: false)).count == 4)
+    }
+
     @Test("Each object has its line and position, and lists are expanded")
     func recordsLocations() throws {
         let text = """

@@ -142,6 +142,26 @@ struct ChartTests {
             ])
     }
 
+    @Test(
+        "A chart that may read any value is checked for similar names, and a pack without keys says so",
+        arguments: [
+            (". cache.autoMount", "cache: {automount: 1}", 1), (". MTU", "mtu: 1", 1), (". MTU", "other: 1", 0),
+            (". ipv4Range minSize", "ipv6Range: 1, maxSize: 1", 0), ("", "a: 1", 1), ("", "", 0),
+        ])
+    func checksOpenCharts(keys: String, values: String, count: Int) throws {
+        var fixture = StackFixture.chart(values: "charts: {till: {replicas: 1, \(values)}}") { _ in "" }
+        var chart = try #require(fixture.webSpec["charts"]?.arrayValue?.first)
+        chart["valueKeys"] = JSONValue(keys.split(separator: " ").map { String($0) })
+        fixture.webSpec["charts"] = [chart]
+        #expect(fixture.resolved?.warnings.count { $0.message.contains("charts.till") } == count)
+    }
+
+    @Test("An object of a manifest gets a name from its generateName")
+    func completesNames() {
+        let fixture = StackFixture().with { $0.manifest = "{apiVersion: v1, kind: X, metadata: {generateName: a-}}" }
+        #expect(fixture.revision?.layers.last?.manifests.first?.name.hasPrefix("a-") == true, "\(fixture.problems)")
+    }
+
     @Test("An image in place of the map that should name it is warned about", arguments: ["a:1", "[a]"])
     func warnsAboutMissingMap(agent: String) {
         let system = "{uri: 'registry.example/ubuntu:1\(StackFixture.pin)'}"

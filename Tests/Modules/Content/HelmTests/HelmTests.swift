@@ -83,7 +83,7 @@ import Workers
             "charts/crds/crds/a.yaml": Self.object("crd-3"),
             "charts/crds/templates/a.yaml": Self.object("subchart"),
             "templates/crds/a.yaml": Self.object("template"),
-            "templates/hook.yaml": Self.object("hook", "  annotations: {helm.sh/hook: pre-install}"),
+            "templates/hook.yaml": Self.object("hook", "  annotations: {helm.sh/hook: 'test,pre-install'}"),
             "templates/test.yaml": Self.object("test", "  annotations: {helm.sh/hook: test}"),
             "templates/list.yaml": "apiVersion: v1\nkind: List\nitems: [\(item)]\n",
             "templates/comment.yaml": "# Nothing is enabled.\n",

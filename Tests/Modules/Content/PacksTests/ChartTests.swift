@@ -11,7 +11,7 @@ import Workers
 @Suite("Charts")
 struct ChartTests {
     @Test(
-        "The keys are those that a chart may read, and none if that cannot be known",
+        "The keys are those that a chart may read, with a dot if it may read any",
         arguments: [
             (["values.yaml": "a: 1\na: 2", "values.schema.json": #"{"properties": {"b": {}}}"#], "a b global"),
             (
@@ -29,14 +29,28 @@ struct ChartTests {
                     "charts/db/values.yaml": "a: {b: {c: {d: {e: {f: 1}}}}}",
                     "charts/db/charts/z/Chart.yaml": "name: z",
                     "charts/db/charts/z/templates/a.yaml": "{{ toYaml .Values }}",
-                ], "global store.a.b.c.d.e.f store.global store.z"
+                ], "global store.a.b.c.d.e.f store.global store.z store.z.global"
             ),
             (["values.yaml": "a: {b: {c: 1}, d: {}, e: {x.y: 1}}"], "a.b.c a.d a.e global"),
-            (["values.yaml": "a: 1", "templates/a.yaml": "{{ toYaml .Values }}"], ""),
+            (["values.yaml": "a: 1", "templates/a.yaml": "{{ toYaml .Values }}"], ". a global"),
+            (["values.yaml": "{a.ini: 1, b: 1}"], ". b global"),
+            (["templates/a.yaml": #"{{ if (dig "a" "b" "c" $.Values.AsMap) }}"#], "a.b global"),
+            (["templates/a.yaml": #"{{ dict "values" .Values "name" 1 }}"#], ". global"),
+            (["templates/a.yaml": #"{{ if .Values.a }}{{ hasKey .Values.a "b" }}{{ if .Values.c }}"#], "a.b c global"),
+            (["templates/a.yaml": "{{ if .Values.a.b }}{{ with .Values.a }}"], "a a.b global"),
+            (["files/start.sh": "{{ .Values.a }}", "README.md": "{{ .Values.b }}"], "a global"),
         ])
     func findsValueKeys(files: [String: String], keys: String) async throws {
         let chart = try await Chart(package: await SampleChart.package("web", files), commands: SubprocessRunner())
         #expect(chart.valueKeys.joined(separator: " ") == keys)
+    }
+
+    @Test("The keys of a packaged subchart are found")
+    func findsKeysOfPackages() async throws {
+        var archive = TarArchive(files: ["web/Chart.yaml": Array("{name: web, version: 1.0.0}".utf8)])
+        archive.files["web/charts/db-1.0.0.tgz"] = try await SampleChart.package("db", ["values.yaml": "size: 1"])
+        let chart = try await Chart(package: archive.compressed(by: SubprocessRunner()), commands: SubprocessRunner())
+        #expect(chart.valueKeys == ["db.global", "db.size", "global"])
     }
 
     @Test("Long paths survive Helm's packaging and the removal of timestamps")
