@@ -21,6 +21,11 @@ struct LayerRendering {
     var problems: [ProfileProblem] { charts.problems.listed + ownProblems.listed }
     var requests: [ResolutionRequest] { charts.requests }
 
+    /// Whether a layer before the last one registers the Metrics API.
+    var hasEarlierMetricsAPI: Bool {
+        sources.dropLast().joined().contains { $0.objects.contains(where: MetricsServer.isAPI) }
+    }
+
     init(input: ResolutionInput, layers: [LayerSource], kubernetesVersion: String) {
         self.input = input
         self.layers = layers
@@ -78,6 +83,8 @@ struct LayerRendering {
             rendered[index].secretKeys = secrets[index].entries.keys.sorted()
             if !secrets[index].entries.isEmpty { layerSecrets[rendered[index].name] = secrets[index].entries }
             Self.maskValues(of: &rendered[index], own: secrets[index], readers: readers[index].map { secrets[$0] })
+            let isSensitive = sources[index].contains { $0.request != nil && $0.isSensitive }
+            secrets[index].reportKeptValues(of: rendered[index], hasSensitiveValues: isSensitive)
         }
         ownProblems.append(contentsOf: secrets.flatMap(\.problems.listed) + placement.problems.listed)
         warnings += charts.warnings + secrets.flatMap(\.warnings) + placement.warnings

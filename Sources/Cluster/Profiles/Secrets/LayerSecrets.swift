@@ -10,6 +10,10 @@ struct LayerSecrets {
     private let fingerprints: Fingerprints
     private let cluster: EdgeCluster
     private let renewalsDueBy: Timestamp?
+    /// The layer as the cluster runs it.
+    private let predecessor: RevisionLayer?
+    /// The generated strings that may depend on values, and cannot follow them.
+    private var keptPlaces: [String] = []
     /// The entries that the cluster uses now.
     private let runningKeys: [String]
     private var stored: [String: String] = [:]
@@ -31,7 +35,7 @@ struct LayerSecrets {
         // A layer that is renamed keeps what its charts have generated. A further use of its pack does not.
         let names = input.layerNames
         let running = input.running?.layers.filter { $0.pack != nil && $0.pack == layer.layer.pack?.name } ?? []
-        let predecessor = running.first { $0.name == layer.layer.name } ?? running.first { !names.contains($0.name) }
+        predecessor = running.first { $0.name == layer.layer.name } ?? running.first { !names.contains($0.name) }
         let former = predecessor?.name
         runningKeys = predecessor?.secretKeys ?? []
         for name in [former, layer.layer.name].compactMap(\.self) {
@@ -211,23 +215,65 @@ extension LayerSecrets {
                 return reportUnstable(place.name, in: source)
             }
             entries[key] = value
-            let file = place.isPartlyGenerated ? place.updating(value) : nil
-            let used = file.map { (self.key(for: "\(key) \($0.outline)"), $0.string) } ?? (key, value)
+            let used = update(value, withKey: key, at: place, in: source)
             values.append(used)
             source.objects[place.object].json[at: place.path] = placeholder(used.0, for: used.1)
             scheduleRenewal(of: value, at: place, key: key, charts: &charts)
-            guard place.isPartlyGenerated || place.isDerived else { continue }
-            if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(place.commonWords) }
-            if place.isDerived { continue }
-            let kept = file == nil ? "its first content" : "the first content of each line with a random part"
-            let message =
-                "the chart generates \(place.name) anew in each run, so the cluster keeps \(kept), even if values "
-                + "change that it is made of; to avoid that, set what the chart generates in the values"
-            warnings.append(layer.warning(.generatedValue, message))
         }
         for (place, string, recipe) in generated.composed(of: values) {
             if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(recipe) }
             source.objects[place.object].json[at: place.path] = placeholder(key(for: recipe), for: string)
+        }
+    }
+
+    /// Returns a generated string with as much of the current values as it can take, and notes what is kept.
+    private mutating func update(
+        _ value: String, withKey key: String, at place: GeneratedValues.Place, in source: ObjectSource
+    ) -> (key: String, string: String) {
+        let isSecret = source.objects[place.object].hasKind(Secret.groupKind)
+        if isSecret, place.isPartlyGenerated || place.isDerived { words.insert(place.commonWords) }
+        if place.isDerived || place.isPEM { return (key, value) }
+        let original = place.isEncoded ? value.base64Decoded ?? "" : value
+        let isInUse = runningKeys.contains(key) && !Self.isChecksum(value, at: place.path)
+        let line = GeneratedLine(place.texts)
+        if isSecret, let line { words.insert(line.fixedFields.joined(separator: " ")) }
+        if let line, let text = line.keepingRandomFields(of: original) {
+            if isInUse, line.randomFields.contains(where: GeneratedLine.mayHaveInputs) {
+                keptPlaces.append("the fields with a random part in \(place.name)")
+            }
+            if text == original { return (key, value) }
+            return (self.key(for: "\(key) \(text)"), place.isEncoded ? text.base64Encoded : text)
+        }
+        // A line that has followed its values must not return to its first ones.
+        for running in runningKeys {
+            guard let string = stored[running],
+                running == self.key(for: "\(key) \(place.isEncoded ? string.base64Decoded ?? "" : string)")
+            else { continue }
+            keptPlaces.append(place.name)
+            return (running, string)
+        }
+        guard place.isPartlyGenerated else {
+            let isResized = place.texts[0].count == place.texts[1].count && place.texts[0].count != original.count
+            if isInUse, isResized || GeneratedLine.mayHaveInputs(place.texts) { keptPlaces.append(place.name) }
+            return (key, value)
+        }
+        let file = place.updating(value)
+        let kept = file == nil ? "its first content" : "the first content of each line with a random part"
+        let message =
+            "the chart generates \(place.name) anew in each run, so the cluster keeps \(kept), even if values "
+            + "change that it is made of; to avoid that, set what the chart generates in the values"
+        warnings.append(layer.warning(.generatedValue, message))
+        return file.map { (self.key(for: "\(key) \($0.outline)"), $0.string) } ?? (key, value)
+    }
+
+    /// Warns about the generated strings that stay as they are, if the layer's pack or values may have changed.
+    mutating func reportKeptValues(of rendered: RevisionLayer, hasSensitiveValues: Bool) {
+        let isChanged = predecessor?.values != rendered.values || predecessor?.packVersion != rendered.packVersion
+        for place in keptPlaces where isChanged || hasSensitiveValues {
+            let message =
+                "the cluster keeps \(place) as it is, even if values change that it is made of; to replace "
+                + "it, set it in the values, or change pack.generation, which also replaces the layer's passwords"
+            warnings.append(layer.warning(.generatedValue, message))
         }
     }
 

@@ -197,6 +197,32 @@ struct SecretValueTests {
         #expect(filled(next)[0]["data"] == ["file": file, "copy": file])
     }
 
+    @Test(
+        "A line follows its values and keeps its random fields, or the plan says that it is kept",
+        arguments: [
+            ("host=old client=R", "host=new client=R", true), ("amqp://u:R@old/a", "amqp://u:R@new:5672/a", true),
+            ("Server=old;Password=R;", "Password=R;Server=new", true), ("R", "R", true),
+            (#"{"host":"old","id":"R"}"#, #"{"host":"new","id":"R"}"#, true), ("old-R", "new-R", false),
+            ("a=1 id=old-R", "a=1 id=new-R", false), ("old:R", "new:R", false), ("R", "RR", false),
+            ("id=R at=10:00:00", "id=R at=10:00:01", false),
+        ])
+    func lineFollowsItsValues(old: String, new: String, follows: Bool) throws {
+        func writing(_ line: String, own: String) -> StackFixture {
+            .chart(values: "charts: {till: {replicas: \(own)}}") { request in
+                let letter = request.run.isEmpty ? "p" : request.run == "check" ? "q" : own
+                let text = line.replacing("R", with: String(repeating: letter, count: 8))
+                return StackFixture.object("v1", "Secret", "s", "data: {line: '\(Self.encoded(text))'}")
+            }
+        }
+        let first = try #require(writing(old, own: "x").resolved)
+        let running = writing(old, own: "x").revision
+        #expect(storing(first, in: writing(old, own: "x")).with { $0.running = running }.resolved == first)
+        let next = try #require(storing(first, in: writing(new, own: "z")).with { $0.running = running }.resolved)
+        let expected = (follows ? new : old).replacing("R", with: "xxxxxxxx")
+        #expect(filled(next)[0]["data", "line"] == .string(Self.encoded(expected)))
+        #expect(next.warnings.contains { $0.reason == .generatedValue } == !follows)
+    }
+
     @Test("A new pack.generation replaces the passwords once")
     func regeneratesOnRequest() throws {
         let first = try #require(generating("a").resolved)
