@@ -26,7 +26,7 @@ extension ClusterValidation {
             return .invalid(
                 "spec.network.\(field.key)", after ?? .null,
                 "must remain \(before?.encodedText ?? "unset") once provisioning has started; to change it, delete "
-                    + "the cluster and create it again")
+                    + "the cluster and create it again, which loses all its data")
         }
         let fields = NetworkSpec.fields
         return [

@@ -106,7 +106,8 @@ extension SQLiteStore {
         throw StatusError(
             .conflict,
             "\(path) has schema version \(found), but this program supports versions up to \(schemaVersion): "
-                + "use the program that wrote it or a newer one, or restore the backup from before the upgrade")
+                + "use the program that wrote it or a newer one, or restore the backup from before the upgrade"
+                + ", which loses all changes since")
     }
 
     private static func writtenVersion(_ path: String) throws -> Int {

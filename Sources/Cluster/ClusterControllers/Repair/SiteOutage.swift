@@ -35,7 +35,9 @@ public struct SiteOutage {
             case .noSpace:
                 "etcd is full, and the site has not been able to free enough space: raise etcd's quota-backend-bytes "
                     + "in the Kubernetes layer, and approve the update with --repair"
-            case .corrupt: "the data of etcd's members differ: restore a snapshot with `corbel cluster restore`"
+            case .corrupt:
+                "the data of etcd's members differ: restore a snapshot with `corbel cluster restore`"
+                    + ", which loses all changes since"
             }
         return HealthStatus(
             level: .red, findings: [down, .init(level: .red, reason: .datastoreAlarm, message: advice)])

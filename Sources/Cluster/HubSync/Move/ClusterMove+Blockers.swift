@@ -54,7 +54,9 @@ extension ClusterMove {
             if !isFree || (other.publicKeyDigest ?? other.signingRequestDigest) != host.publicKeyDigest {
                 found.append("the target hub has another host named \(host.name): delete or replace one of them")
             } else if other.isRevoked, !host.isRevoked {
-                found.append("the target hub has revoked \(host.name): replace the host, or clear spec.revoked there")
+                found.append(
+                    "the target hub has revoked \(host.name): replace the host, or clear spec.revoked there"
+                        + "; a replaced host loses its local volumes")
             }
         }
         return found + affectedClusters

@@ -48,7 +48,7 @@ public enum ReservedNamespace {
         let validations: JSONValue = [
             [
                 "expression": #"request.operation != "DELETE""#, "reason": "Forbidden",
-                "message": "this namespace has the cluster's own objects; delete the cluster at the hub instead",
+                "message": "this namespace has the cluster's own objects; only the hub deletes a cluster and its data",
             ],
             [
                 "expression": #"request.?options.?fieldManager.orValue("") != "leader-election""#,

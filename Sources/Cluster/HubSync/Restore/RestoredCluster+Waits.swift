@@ -62,7 +62,7 @@ extension RestoredCluster {
 
     /// The remedy for a cluster that no site will report on.
     private var remedyWithoutSite: String {
-        let command = "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)`"
+        let command = "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)` (loses its data)"
         let lost = "the site is permanently lost, or the cluster was deleted after the backup, \(command)"
         guard cluster.owner == .hub else { return lost }
         return "the cluster has not reached a site yet, `kubectl annotate edgecluster \(cluster.name) "

@@ -79,6 +79,6 @@ extension EdgeHost {
         if self.isRevoked { return "\(name) is revoked, and its old key would work again; use another name" }
         guard let cluster, hasRegistered, cluster.members.contains(name) else { return nil }
         return "\(name) is a member of \(cluster.name); first run `corbel cluster remove-host \(cluster.name) "
-            + "\(name)`, or, if it no longer starts, delete its Machine at the site"
+            + "\(name)`, or, if it no longer starts, delete its Machine at the site; both lose its local volumes"
     }
 }

@@ -43,6 +43,7 @@ public enum RestoreValidation {
         guard revision?.clusterName != restore.clusterName else { return nil }
         return "the hub does not have the snapshot's ClusterRevision \(snapshot.clusterRevision ?? ""); choose "
             + "another snapshot, or, if it is of an earlier cluster with this name, delete this cluster first"
+            + ", which loses all its data"
     }
 
     private static func problem(ofHostOf restore: ClusterRestore, in cluster: EdgeCluster) -> String? {

@@ -24,6 +24,7 @@ public struct AppliedObject: Sendable, Hashable {
         keptHosts.map { host in
             "\(object.name) keeps \(host), which the file omits, because another tool has added that host; to remove "
                 + "the host, run `corbel cluster remove-host \(object.name) \(host) -n \(object.namespace)`"
+                + ", which loses the host's local volumes"
         }
     }
 

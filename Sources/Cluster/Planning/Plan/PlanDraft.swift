@@ -211,7 +211,8 @@ public struct PlanDraft: Sendable {
             finding.remedy =
                 pool.role == .controlPlane && pool.replicas == 1
                 ? "to replace the only one, grow the pool to three, and then delete its Machine at the site"
-                : "to replace them, delete their Machines at the site, one at a time"
+                    + ", which loses the host's local volumes"
+                : "to replace them, delete their Machines at the site, one at a time, which loses their local volumes"
             return finding
         }
     }

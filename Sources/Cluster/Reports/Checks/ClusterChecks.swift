@@ -43,7 +43,8 @@ public struct ClusterChecks {
                 "only the hosts have had the CA keys",
                 "Corbel 0.1.0 kept them in Secrets of the site's namespace \(cluster.namespace)",
                 hint: "run `corbel cluster rotate-ca \(cluster.name) -n \(cluster.namespace)`, or without kubeadm "
-                    + "create the cluster again; then change the credentials of its BMCs, provider and bucket")
+                    + "create the cluster again, which loses all its data; "
+                    + "then change the credentials of its BMCs, provider and bucket")
         ]
     }
 

@@ -116,7 +116,8 @@ public enum SiteConnectivity: Sendable, Hashable {
             return RecordedWait(
                 reason: .siteUnreachable, message: message, since: since,
                 unblockedBy: "the site's power and link are back, or a permanently lost site is restored with "
-                    + "`corbel cluster restore \(target)`, or abandoned with `corbel cluster force-detach \(target)`")
+                    + "`corbel cluster restore \(target)`, or abandoned with `corbel cluster force-detach \(target)`"
+                    + "; a restore loses all changes since its snapshot, and a force-detach all data")
         }
     }
 }

@@ -83,7 +83,8 @@ struct HostRequestHandler: Component {
             return try await send("it runs in agent mode, or its OS image is of Corbel 0.1.0", to: id)
         }
         if try await effects.files.exists(StateFile.settings.path(in: configuration.dataDirectory)) {
-            return try await send("it still runs Kubernetes; first run `corbel host reset`", to: id)
+            return try await send(
+                "it still runs Kubernetes; first run `corbel host reset`, which loses its data", to: id)
         }
         let result = try await effects.commands.run(Command(script, ["request"]))
         guard result.isSuccess else { return try await send("erase-data: \(result.failureReason)", to: id) }

@@ -96,7 +96,9 @@ public struct AgentInstaller: Sendable {
         guard let path = try await installedPath() else { return }
         guard try await !tree.has("\(Self.data)/settings.json") else {
             throw EffectError(
-                .busy, "this host is in a cluster: remove it from its pool, or reset it in its local UI, and try again")
+                .busy,
+                "this host is in a cluster: remove it from its pool, or reset it in its local UI, and try again"
+                    + "; both lose its Kubernetes data")
         }
         progress("removing the agent from \(path)")
         let script = "/usr/lib/corbel/agent-mode"

@@ -56,7 +56,10 @@ struct HostConsequences {
 
     var deletion: [String] {
         if let name = host.consumerCluster {
-            return ["The hub refuses while `\(name)` uses the host. First remove it from its pool."]
+            return [
+                "The hub refuses while `\(name)` uses the host. First remove it from its pool."
+                    + " It then loses its local volumes."
+            ]
         }
         if host.isRevoked, let expiry = host.certificateExpiry, now < expiry {
             return ["The hub refuses until the certificate expires on \(expiry.dateAndTime): this record keeps it out."]

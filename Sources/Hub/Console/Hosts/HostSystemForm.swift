@@ -50,7 +50,9 @@ enum HostSystemForm {
     }
 
     private static func memberNotice(_ cluster: EdgeCluster) -> HTML {
-        let text = "Its profile sets the OS image of its members. Change that, or remove the host from its pool."
+        let text =
+            "Its profile sets the OS image of its members. Change that, or remove the host from its pool."
+            + " A removed host loses its local volumes."
         return .emptyState("The host belongs to \(cluster.name)", text, icon: .cluster) {
             HTML.button("Open the cluster", link: ConsolePath.cluster(cluster))
         }

@@ -166,7 +166,9 @@ enum TenantPages {
     private static func confirmDeletion(_ context: PageContext) async throws -> any Page {
         let tenant = try await read(context)
         let (clusters, hosts) = (tenant[usage: .clusters], tenant[usage: .hosts])
-        let blocker = "The tenant has clusters (\(clusters)) or hosts (\(hosts)). Delete its clusters, then its hosts."
+        let blocker =
+            "The tenant has clusters (\(clusters)) or hosts (\(hosts)). Delete its clusters, then its hosts."
+            + " Their data is lost."
         let consequences = [
             "Its projects (\(tenant[usage: .projects])) are deleted, with their profiles, packs, images and Secrets.",
             "Its users (\(tenant[usage: .users])), teams and API keys are deleted, and all its sessions end.",

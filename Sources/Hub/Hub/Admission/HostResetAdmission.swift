@@ -15,6 +15,7 @@ struct HostResetAdmission: AdmissionPlugin {
         else { return request.object }
         throw StatusError.conflict(
             EdgeHost.definition.groupResource, host.name,
-            "it is in use by EdgeCluster \(cluster); remove it from its pool, and the cluster drains and resets it")
+            "it is in use by EdgeCluster \(cluster); remove it from its pool, and the cluster drains and resets it"
+                + ", which loses the host's local volumes")
     }
 }

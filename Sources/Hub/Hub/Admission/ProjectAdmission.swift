@@ -17,6 +17,6 @@ struct ProjectAdmission: AdmissionPlugin {
         guard !clusters.isEmpty else { return }
         throw StatusError.conflict(
             Namespace.definition.groupResource, object.name,
-            "delete the clusters first, and wait until they are gone: \(clusters.abridged)")
+            "delete the clusters first, and wait until they are gone: \(clusters.abridged); their data is lost")
     }
 }

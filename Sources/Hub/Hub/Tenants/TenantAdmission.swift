@@ -25,12 +25,15 @@ struct TenantAdmission: AdmissionPlugin {
         guard clusters + hosts == 0 else {
             throw StatusError.conflict(
                 resource, object.name,
-                "it still has clusters (\(clusters)) or hosts (\(hosts)); delete its clusters, and then its hosts")
+                "it still has clusters (\(clusters)) or hosts (\(hosts)); delete its clusters, and then its hosts"
+                    + ", which loses their data")
         }
         let snapshots = try await usage.objectCount(EtcdSnapshot.definition, of: tenant)
         guard snapshots == 0 else {
             throw StatusError.conflict(
-                resource, object.name, "it still has snapshots of deleted clusters (\(snapshots)); delete them first")
+                resource, object.name,
+                "it still has snapshots of deleted clusters (\(snapshots)); delete them first"
+                    + ", after which these clusters cannot be restored")
         }
     }
 }

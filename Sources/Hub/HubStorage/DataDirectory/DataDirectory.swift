@@ -77,6 +77,7 @@ public struct DataDirectory: Sendable {
                 .invalid,
                 "\(path) was written by a newer version of Corbel (layout \(found), this program supports "
                     + "\(Self.version)); start that version, or restore the backup from before the upgrade"
+                    + ", which loses all changes since"
             )
         }
         return found

@@ -102,7 +102,9 @@ struct DataVersion: NestedObject {
         guard let entry = try await store.get(key) else { return nil }
         let found = DataVersion(json: (try? JSONValue(parsing: entry.value)) ?? [:])
         guard found.version >= 1 else {
-            throw StatusError(.invalid, "the version of the hub's data (\(key)) is damaged: restore a backup")
+            throw StatusError(
+                .invalid,
+                "the version of the hub's data (\(key)) is damaged: restore a backup, which loses all changes since")
         }
         return found
     }
