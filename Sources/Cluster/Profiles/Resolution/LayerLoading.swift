@@ -39,6 +39,25 @@ struct LayerLoading {
         return layers.map { withPriority($0) }
     }
 
+    /// Returns the layers with the values of a pool; `nil` if it has none.
+    mutating func pool(at index: Int, of cluster: EdgeCluster, over layers: [LayerSource]) -> PoolSource? {
+        let pool = cluster.pools[index]
+        guard !pool.overrides.isEmpty else { return nil }
+        var source = PoolSource(pool: pool, field: "spec.pools[\(index)].layers", layers: layers)
+        let place = "values of the pool \(pool.name)"
+        for own in pool.overrides {
+            let origin = Origin(profile: "", layer: own.name, field: source.field)
+            guard let target = layers.firstIndex(where: { $0.layer.name == own.name && $0.layer.type <= .k8s }) else {
+                let known = layers.filter { $0.layer.type <= .k8s }.map(\.layer.name).joined(separator: " and ")
+                report(.invalidValue, origin, path: place, "a pool can have values only for the layers \(known)")
+                continue
+            }
+            let changes = values(own.values, of: layers[target].layer, in: place, origin)
+            problems += source.merge(changes, into: target)
+        }
+        return source
+    }
+
     private mutating func load(_ layer: ProfileLayer, at index: Int, of source: ProfileSource) -> LayerSource {
         let field = "spec.layers[\(index)]"
         var origin = Origin(profile: source.title, layer: layer.name, field: "\(field).pack")

@@ -47,6 +47,7 @@ public struct ProfileResolver: RevisionResolver {
             input.running.map {
                 ContinuityChecks.problems(from: $0, newestKubernetes: input.newestKubernetes, to: layers)
             } ?? []
+        let pools = input.cluster.pools.indices.compactMap { loading.pool(at: $0, of: input.cluster, over: layers) }
         let problems =
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
         if !loading.problems.isEmpty { return Self.invalid(problems) }
@@ -56,7 +57,13 @@ public struct ProfileResolver: RevisionResolver {
         if !loading.requests.isEmpty { return known.isEmpty ? .pending(loading.requests) : Self.invalid(known) }
 
         var rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)
-        var resolved = rendering.render(variables: variables.recorded)
+        var resolved = rendering.render(variables: variables.recorded, pools: pools)
+        if metricsServer.layer != nil, rendering.hasEarlierMetricsAPI {
+            // Only the rendered objects show that a layer of another name takes the place of metrics-server.
+            layers.removeLast()
+            rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)
+            resolved = rendering.render(variables: variables.recorded, pools: pools)
+        }
         let all = known + rendering.problems
         guard all.isEmpty else { return Self.invalid(all) }
         guard rendering.requests.isEmpty else { return .pending(rendering.requests) }

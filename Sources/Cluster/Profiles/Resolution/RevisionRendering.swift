@@ -17,6 +17,7 @@ struct RevisionRendering {
 
     var problems: [ProfileProblem] { macros.problems + objects.problems + ownProblems.listed }
     var requests: [ResolutionRequest] { ownRequests + objects.requests }
+    var hasEarlierMetricsAPI: Bool { objects.hasEarlierMetricsAPI }
 
     /// The registry from which the hub may import the OS image.
     private var provider: ProviderCredentials?
@@ -31,7 +32,7 @@ struct RevisionRendering {
     }
 
     /// Returns the revision, which is complete only if there are neither ``problems`` nor ``requests``.
-    mutating func render(variables: [RevisionVariable]) -> ResolvedRevision {
+    mutating func render(variables: [RevisionVariable], pools: [PoolSource]) -> ResolvedRevision {
         var values: [Expansion] = []
         var rendered: [RevisionLayer] = []
         for (index, source) in layers.enumerated() {
@@ -64,6 +65,7 @@ struct RevisionRendering {
         completeProbes(of: &rendered)
         checkNamespaces(of: rendered)
         checkKubeProxy(of: distribution, in: rendered)
+        warnings += AddOnReplacements(of: input, rendered, distribution).warnings
         let addresses = AddressPlan(of: input, rendered, distribution)
         ownProblems.append(contentsOf: addresses.problems)
         warnings += addresses.warnings
@@ -72,12 +74,49 @@ struct RevisionRendering {
         warnings += security.warnings
         content.layers = security.layers
         pinContainerImages(of: &content)
+        // Each pool would repeat the cluster's problems.
+        for pool in problems.isEmpty ? pools : [] { add(pool, to: &content) }
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
         }
         var resolved = ResolvedRevision(spec: content.spec, warnings: warnings + objects.warnings + unread)
         resolved.layerSecrets = objects.layerSecrets
         return resolved
+    }
+
+    /// Renders the two layers that hosts read once more, with the values of a pool and with the same checks.
+    private mutating func add(_ pool: PoolSource, to content: inout ClusterRevision) {
+        var ownInput = input
+        ownInput.running = input.running?.forPool(pool.pool.id)
+        var own = RevisionRendering(input: ownInput, profiles: profiles, layers: pool.layers)
+        own.provider = provider
+        let rendered = own.renderHostLayers()
+        ownRequests += own.requests.filter { !ownRequests.contains($0) }
+        ownProblems.append(contentsOf: own.problems.map(pool.attributing))
+        for var warning in own.warnings where !warnings.contains(warning) {
+            warning.message = "pool \(pool.pool.name), \(warning.message)"
+            warnings.append(warning)
+        }
+        guard own.requests.isEmpty, own.problems.isEmpty, let entry = pool.entry(from: rendered, in: content) else {
+            return
+        }
+        content.pools = (content.pools + [entry]).sorted { $0.id < $1.id }
+        ownProblems.append(contentsOf: pool.problems(in: content, after: input.running))
+    }
+
+    /// Returns a revision with only the OS image, and the OS and Kubernetes layers, which are always the first.
+    private mutating func renderHostLayers() -> ClusterRevision {
+        var rendered: [RevisionLayer] = []
+        for (index, source) in layers.enumerated() where source.layer.type <= .k8s {
+            let values = macros.expand(source.values, at: .init(layer: index, field: source.valuesField))
+            rendered.append(layer(index, values: values.masked))
+        }
+        var content = ClusterRevision(json: [:])
+        setOperatingSystem(of: &content, from: &rendered)
+        content.arm64OSImage = arm64Image("system", of: .os, in: &rendered)
+        Self.joinStages(of: &rendered)
+        content.layers = rendered
+        return content
     }
 
     private mutating func checkNamespaces(of rendered: [RevisionLayer]) {
@@ -197,6 +236,15 @@ struct RevisionRendering {
             report(.invalidStage, index, path: error.field, value: error.value, error.detail)
         }
         guard macros.problems.isEmpty else { return }
+        if layer.type == .os, let pack = layers.first(where: { $0.layer.type == .k8s })?.pack {
+            let schema = pack.programSchema.flatMap(ProgramSchema.init(text:)) ?? ProgramSchema()
+            let distribution = Distributions.ofPack(pack.packName)
+            let review = distribution?.review(["stages": stages], ofKubernetes: pack.version, against: schema)
+            // The others depend on kubelet's configuration, which is in another layer.
+            for error in review?.errors ?? [] where error.field.hasPrefix("stages.") {
+                report(.invalidConfiguration, index, path: error.field, value: error.value, error.detail)
+            }
+        }
         warnings += StagePlan.warnings(in: ["stages": stages]).prefix(10).map {
             layers[index].warning(.stageWarning, $0)
         }
@@ -269,7 +317,7 @@ struct RevisionRendering {
     ) {
         let (source, version) = (layers[index], layer.packVersion ?? "")
         let schema = source.pack?.programSchema.flatMap(ProgramSchema.init(text:)) ?? ProgramSchema()
-        guard let review = distribution.review(layer.values, ofKubernetes: version, against: schema) else { return }
+        let review = distribution.review(layer.values, ofKubernetes: version, against: schema)
         for error in review.errors {
             report(.invalidConfiguration, index, path: error.field, value: error.value, error.detail)
         }

@@ -47,7 +47,7 @@ struct ExampleTests {
         pack.layer = reference.name == "portworx" ? .csi : .addon
         if reference.registry != nil || pack.layer == .csi {
             let archive = BlobReference(digest: digest, size: 1)
-            pack.spec["charts"] = [["name": .string(reference.name), "archive": archive.json]]
+            pack.spec["charts"] = [["name": .string(reference.name), "archive": archive.json, "valueKeys": ["."]]]
         }
         return pack
     }
