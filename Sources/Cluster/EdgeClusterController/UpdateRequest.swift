@@ -175,7 +175,9 @@ struct UpdateRequest {
         guard let target = resolver.embedded(latest), embedded.count == origins.revisions.count else { return nil }
         let origins = origins.replacing(embedded)
         let pools = edgeCluster.acceptedPools.map(\.name)
-        var plan = UpdatePlan(from: origins, to: target, hosts: hosts(of: edgeCluster), pools: pools).record
+        var plan = UpdatePlan(
+            from: origins, to: target, hosts: hosts(of: edgeCluster), pools: pools, layers: edgeCluster.layers ?? []
+        ).record
         if let kept = edgeCluster.revert?.to, latest.digest != kept,
             origins.revisions.contains(where: { $0.digest == kept })
         {

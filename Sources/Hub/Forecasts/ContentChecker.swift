@@ -85,13 +85,15 @@ public struct ContentChecker: Sendable {
 
     /// Returns the finding for a plan with a new, quarantined OS image. A forecast would keep it after the release.
     public func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> Finding? {
-        guard let quarantine = try await client.quarantine(of: target.systemImages, in: cluster.namespace) else {
-            return nil
+        let current = try await running(in: cluster)
+        let images = target.distinctPools(after: current).flatMap { pool -> [String] in
+            let own = target.forPool(pool).systemImages
+            return own == current?.forPool(pool).systemImages ? [] : own
         }
-        let images = try await running(in: cluster)?.systemImages
-        guard images != target.systemImages else { return nil }
+        guard let quarantine = try await client.quarantine(of: images, in: cluster.namespace) else { return nil }
         return Finding(
-            images == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy)
+            current == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy
+        )
     }
 
     /// Requests the report of a site's workloads.

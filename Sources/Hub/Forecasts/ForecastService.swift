@@ -195,7 +195,8 @@ public struct ForecastService: Sendable {
                 EdgeHost.self, namespace: update.namespace, names: update.plan.hosts.map(\.name))
             let preflight = Preflight(
                 of: change.plan, to: change.to, cluster: change.cluster, hosts: hosts, updates: history,
-                revisions: revisions, imageBytes: images.system.byteCount, lacksImage: images.system.isMissing,
+                revisions: revisions, imageBytes: images.system.byteCount, poolBytes: images.poolBytes,
+                lacksImage: images.system.isMissing,
                 lacksKubernetesImage: images.kubernetes.isMissing, content: content, now: time.now)
             var record = preflight.completing(ForecastRecord(json: forecast))
             if let bytes = images.downloadBytes {

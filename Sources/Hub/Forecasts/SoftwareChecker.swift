@@ -23,6 +23,19 @@ public struct SoftwareChecker: Sendable {
     func check(
         _ target: ClusterRevision, after running: ClusterRevision?, in cluster: EdgeCluster
     ) async throws -> (findings: [Finding], signers: [String: String]) {
+        var findings: [Finding] = []
+        var signers: [String: String] = [:]
+        for pool in target.distinctPools(after: running) {
+            let own = try await checkPool(target.forPool(pool), after: running?.forPool(pool), in: cluster)
+            for finding in own.findings where !findings.contains(finding) { findings.append(finding) }
+            signers.merge(own.signers) { $1 }
+        }
+        return (findings, signers)
+    }
+
+    private func checkPool(
+        _ target: ClusterRevision, after running: ClusterRevision?, in cluster: EdgeCluster
+    ) async throws -> (findings: [Finding], signers: [String: String]) {
         var summaries: [String: ImageSummary] = [:]
         for case let revision? in [target, running] {
             for image in revision.imageFiles where summaries[image] == nil {

@@ -15,6 +15,8 @@ public struct ImageCatalog: Sendable {
     /// What the hub reports about the images of a revision.
     public struct Images: Sendable, Hashable {
         public var system = Status()
+        /// The sizes of the OS images of the pools that have values of their own.
+        public var poolBytes: [PoolID: Int64] = [:]
         public var kubernetes = Status()
         /// The bytes that a site downloads for them; `nil` if they are the same as before, or if that is not known.
         public var downloadBytes: Int64?
@@ -37,13 +39,20 @@ public struct ImageCatalog: Sendable {
         let project = revision.namespace
         var images = Images()
         images.system = try await status(ofAll: revision.systemImages, in: project)
+        for pool in revision.pools {
+            images.poolBytes[pool.id] = try await status(of: revision.forPool(pool.id).osImage, in: project).byteCount
+        }
         images.kubernetes = try await status(ofAll: revision.kubernetesImages, in: project)
         guard let current else { return images }
-        let pairs = [
-            (revision.systemImages.first, current.systemImages.first),
+        var pairs = [
             (revision.kubernetesImages.first, current.kubernetesImages.first),
             (revision.agentImages.first, current.agentImages.first),
         ]
+        for pool in revision.distinctPools(after: current) {
+            let image = revision.forPool(pool).systemImages.first
+            guard !pairs.contains(where: { $0.0 == image }) else { continue }
+            pairs.append((image, current.forPool(pool).systemImages.first))
+        }
         for case (let new?, let old) in pairs
         where ImageDigest.of(reference: new) != ImageDigest.of(reference: old ?? "") {
             guard let bytes = try await missingBytes(of: new, given: old, in: project) else {

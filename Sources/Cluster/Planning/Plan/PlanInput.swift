@@ -33,6 +33,7 @@ struct PlanInput: Sendable {
         let originRevisions = readsLayers ? try await planning.embedded(origins: origins.revisions) : origins.revisions
         let plan = UpdatePlan(
             from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
+            layers: cluster.layers ?? [],
             warnings: resolved.warnings + userDataWarnings + supportWarnings(for: revision))
         let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
         return ClusterPlan(
@@ -173,7 +174,8 @@ struct PlanInput: Sendable {
         Preflight(
             of: plan.plan, to: plan.revision, joining: joining(by: plan), isPending: before?.phase == .pending,
             cluster: cluster, hosts: edgeHosts, updates: ownUpdates, revisions: ownRevisions,
-            imageBytes: plan.images.system.byteCount, lacksImage: plan.images.system.isMissing,
+            imageBytes: plan.images.system.byteCount, poolBytes: plan.images.poolBytes,
+            lacksImage: plan.images.system.isMissing,
             lacksKubernetesImage: plan.images.kubernetes.isMissing, content: content, now: now)
     }
 

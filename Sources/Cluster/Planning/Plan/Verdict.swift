@@ -33,7 +33,13 @@ public struct Verdict: Sendable, Hashable {
             }
             // No approval shows what blocks a new cluster.
             guard plan.plan.fromRevision == nil || plan.provisioning != nil else { continue }
-            for finding in plan.preflight?.content?.findings ?? []
+            let ofContent = plan.preflight?.content?.findings ?? []
+            for finding in plan.preflight?.findings ?? []
+            where finding.reason == .addressConflict && finding.host == nil && !ofContent.contains(finding) {
+                let problem = UserFacingError("\(name): \(finding.message)", hint: finding.remedy)
+                if finding.severity == .blocks { errors.append(problem) } else { warnings.append(problem.message) }
+            }
+            for finding in ofContent
             where finding.severity == .blocks && finding.reason != .objectRefused {
                 // Unlike an image or an object that is missing, nothing that arrives later makes an address usable.
                 if finding.reason == .addressConflict, plan.plan.fromRevision == nil {

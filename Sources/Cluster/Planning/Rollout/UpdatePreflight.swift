@@ -40,7 +40,7 @@ public struct UpdatePreflight {
             let status = try await images.status(of: target)
             return Preflight(
                 of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions,
-                imageBytes: status.system.byteCount, lacksImage: status.system.isMissing,
+                imageBytes: status.system.byteCount, poolBytes: status.poolBytes, lacksImage: status.system.isMissing,
                 lacksKubernetesImage: status.kubernetes.isMissing, now: now)
         } catch let error as StatusError where [.forbidden, .notFound].contains(error.reason) {
             return nil

@@ -10,6 +10,7 @@ enum CommonContent {
 
     static func removed(from revisions: [ClusterRevision]) -> [ClusterRevision] {
         let layers = revisions.map(\.layers)
+        let hasPools = revisions.contains { !$0.pools.isEmpty }
         return revisions.map { revision in
             var reduced = revision
             reduced.layers = revision.layers.map { layer -> RevisionLayer in
@@ -17,6 +18,8 @@ enum CommonContent {
                     all.first { $0.profile == layer.profile && $0.name == layer.name }
                 }
                 var reduced = versions.count == revisions.count ? reduce(layer, among: versions) : layer
+                // A pool that gains or loses its own values is compared with these.
+                if hasPools, layer.type <= .k8s { reduced.values = layer.values }
                 reduced.manifests = reduced.manifests.map(withoutBulk)
                 return reduced
             }

@@ -21,7 +21,8 @@ enum IrreversibleSteps {
         let changesStages = (diff.changes + diff.settings).contains {
             $0.ruleID.hasPrefix("os:stages") || $0.ruleID.hasPrefix("user-data:")
         }
-        if isNew ? new.osValues["stages"] != nil : changesStages {
+        let hasStages = new.distinctPools().contains { new.forPool($0).osValues["stages"] != nil }
+        if isNew ? hasStages : changesStages {
             sentences.append(
                 "In agent mode, stages change the machine's own system: a rollback returns to the previous stages, "
                     + "but does not undo what the new ones have done, not even in /etc.")

@@ -20,6 +20,8 @@ public struct PlannedHost: Sendable, Hashable {
         self.isDatastoreLeader = isDatastoreLeader
     }
 
+    var poolID: PoolID { PoolID(pool, role: role) }
+
     /// Returns the active hosts of a cluster, pool by pool.
     ///
     /// - Parameter pools: The cluster's `pools` or `acceptedPools`.

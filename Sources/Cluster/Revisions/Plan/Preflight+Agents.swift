@@ -8,15 +8,17 @@ extension Preflight {
         on hosts: [EdgeHost], for target: ClusterRevision, _ plan: UpdatePlan, of cluster: EdgeCluster,
         joining: Set<String>
     ) -> [Finding] {
-        let needed = target.neededCapabilities.merging(
+        var needed = target.neededCapabilities.merging(
             EdgeCluster.definition.schema.capabilities(for: ["spec": cluster.spec])
         ) { $1 }
+        if plan.fromRevision != nil { needed[.convergence] = plan.diff.changes.first(where: needsConvergence)?.path }
         let impacts = Dictionary(plan.hosts.map { ($0.name, $0.impact) }) { max($0, $1) }
         let changesAgent = plan.diff.changes.contains { $0.impact == .agentRestart }
         return hosts.compactMap { host -> Finding? in
             guard let impact = impacts[host.name], let agent = host.agent else { return nil }
             let joins = joining.contains(host.name) || plan.fromRevision == nil
-            let hasOtherOS = !target.systemImages.allSatisfy { ImageDigest.of(reference: $0) == host.os.digest }
+            let images = target.forPool(plan.hosts.first { $0.name == host.name }?.poolID).systemImages
+            let hasOtherOS = !images.allSatisfy { ImageDigest.of(reference: $0) == host.os.digest }
             let isReplaced = joins ? target.agentImage != nil || hasOtherOS : changesAgent || impact == .repave
             // A new host gets the cluster's agent before it joins. In a running cluster, the agent that leads has to
             // pass the whole revision on.
@@ -34,6 +36,17 @@ extension Preflight {
                     + "not support",
                 remedy: "update the agent (docs/how-to/update-the-agents.md)")
         }
+    }
+
+    /// Earlier agents would ignore such a change, could not roll it back, or would delete what has to stay.
+    private static func needsConvergence(_ change: PlanRecord.Change) -> Bool {
+        let rules = [
+            FixedRule.certificateNames, FixedRule.objectAmended, FixedRule.addOnDeleted, FixedRule.volumeKept,
+            FixedRule.volumeSize,
+        ]
+        if change.ruleID == FixedRule.holderKept.id { return change.path.hasPrefix("manifests/Namespace ") }
+        return rules.contains { $0.id == change.ruleID }
+            || change.path.contains(/^cluster\.config\.(kubeProxyConfiguration|.*kubeletExtraArgs)/)
     }
 
     private static func lack(

@@ -46,11 +46,17 @@ extension Preflight {
         return findings + quorum(of: plan, unhealthy: messages(.datastoreMemberUnhealthy) + messages(.quorumLost))
     }
 
-    /// - Parameter names: The hosts that have to download the image, unless they have booted it.
-    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> Finding? {
-        let wanted = digests(of: target.systemImages)
-        let booted = hosts.filter { host in wanted.contains { $0 == host.os.digest } }.map(\.name)
-        guard !wanted.isEmpty, !Set(names).isSubset(of: booted) else { return nil }
+    /// - Parameter planned: The hosts that have to download the image, unless they have booted it.
+    static func missingImage(
+        of target: ClusterRevision, for planned: [PlanRecord.Host], _ hosts: [EdgeHost]
+    ) -> Finding? {
+        let images = planned.flatMap { entry -> [String] in
+            let own = target.forPool(entry.poolID).systemImages
+            let booted = hosts.first { $0.name == entry.name }?.os.digest
+            return digests(of: own).contains { $0 == booted } ? [] : own
+        }
+        let wanted = digests(of: images)
+        guard !wanted.isEmpty else { return nil }
         return Finding(
             .blocks, .imageMissing, message: "the hub has no image \(wanted.joined(separator: ", or no "))",
             remedy: "push it with `corbel image push` (docs/how-to/build-an-os-image.md), or name another image")

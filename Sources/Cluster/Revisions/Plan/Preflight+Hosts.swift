@@ -61,9 +61,6 @@ extension Preflight {
                         + "another address")
             }
             guard host.staticAddresses.contains(address) else { continue }
-            if address == network.controlPlaneEndpoint?.host, cluster.controlPlanePool?.replicas ?? 0 > 1 {
-                return finding("is the cluster's endpoint", "give the host another address: the endpoint moves")
-            }
             if let other = others.first(where: { $0.staticAddresses.contains(address) }) {
                 return finding("is also that of \(other.name)", "correct spec.site of one of the EdgeHosts")
             }
@@ -154,10 +151,12 @@ extension Preflight {
         private let fromImage: Set<String>
         private let fromKubernetes: Set<String>
 
-        init(from target: ClusterRevision, updates: [ClusterUpdate], revisions: [ClusterRevision]) {
+        init(from target: ClusterRevision, in pool: PoolID, _ updates: [ClusterUpdate], _ revisions: [ClusterRevision])
+        {
             self.target = target
             let digest = ImageDigest.of(reference: target.osImage)
-            fromImage = Self.hosts(revisions.filter { ImageDigest.of(reference: $0.osImage) == digest }, updates)
+            fromImage = Self.hosts(
+                revisions.filter { ImageDigest.of(reference: $0.forPool(pool).osImage) == digest }, updates)
             fromKubernetes = Self.hosts(revisions.filter { $0.kubernetesVersion == target.kubernetesVersion }, updates)
         }
 

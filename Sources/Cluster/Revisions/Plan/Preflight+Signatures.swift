@@ -6,8 +6,21 @@ extension Preflight {
     /// - Parameters:
     ///   - running: The revision whose images the cluster's hosts have already; `nil` for a new cluster.
     ///   - signers: As in `ContentCheck.imageSigners`. An image without an entry passes.
-    ///   - hosts: The hosts that the change affects.
+    ///   - affected: The hosts that the change affects.
     static func untrustedImages(
+        of target: ClusterRevision, after running: ClusterRevision?, signers: [String: String],
+        for affected: [PlanRecord.Host], on hosts: [EdgeHost], joining: Set<String>
+    ) -> [Finding] {
+        let pools = target.distinctPools(after: running)
+        return pools.flatMap { pool -> [Finding] in
+            let names = affected.filter { pool == nil ? !pools.contains($0.poolID) : $0.poolID == pool }.map { $0.name }
+            return untrustedImages(
+                of: target.forPool(pool), after: running?.forPool(pool), signers: signers,
+                on: hosts.filter { names.contains($0.name) }, joining: joining)
+        }
+    }
+
+    private static func untrustedImages(
         of target: ClusterRevision, after running: ClusterRevision?, signers: [String: String], on hosts: [EdgeHost],
         joining: Set<String>
     ) -> [Finding] {

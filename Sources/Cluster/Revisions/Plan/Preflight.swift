@@ -29,30 +29,31 @@ public struct Preflight: Sendable, Hashable {
     ///   - updates: The updates of the cluster.
     ///   - revisions: The target revisions of these updates.
     ///   - imageBytes: The size of the target's OS image, if known.
+    ///   - poolBytes: The same for pools with values of their own.
     ///   - lacksImage: Whether the hub reports that it does not have the image.
     ///   - lacksKubernetesImage: The same for the Kubernetes image.
     ///   - content: The hub's check of the target's objects and container images.
     public init(
         of plan: UpdatePlan, to target: ClusterRevision, joining: Set<String> = [], isPending: Bool = false,
         cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate], revisions: [ClusterRevision],
-        imageBytes: Int64? = nil, lacksImage: Bool = false, lacksKubernetesImage: Bool = false,
+        imageBytes: Int64? = nil, poolBytes: [PoolID: Int64] = [:], lacksImage: Bool = false,
+        lacksKubernetesImage: Bool = false,
         content: ContentCheck? = nil, now: Timestamp
     ) {
         self.content = content
         endOfLife = EndOfLife(ofKubernetes: target.kubernetesVersion, now: now)
-        let ofContent =
+        var ofContent =
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
             + Self.unsupportedWitness(of: cluster, with: target) + Self.unavailableFencing(of: cluster, hosts)
             + Self.outdatedAgents(on: hosts, for: target, plan, of: cluster, joining: joining)
+        if let check = EndpointCheck(of: cluster, plan, hosts: hosts) {
+            let isNew = (plan.fromRevision == nil || isPending) && !check.hasMembers
+            if let finding = check.finding(isNew: isNew, joining: joining) { ofContent.append(finding) }
+        }
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         addsHosts = plan.fromRevision == nil || isPending || !joining.isEmpty
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
-        let delay = cluster.updatePolicy.fallbackAfter
-        let mayFallBack = plan.downtime == nil || cluster.updatePolicy.allowsFallbackDowntime
-        fallback =
-            impact == .repave && delay > .zero && mayFallBack && !target.kubernetesImages.isEmpty
-            ? "if no host reaches the hub with the new OS image for \(delay.goNotation), one control-plane host "
-                + "reboots into its previous image, and back if that does not help (spec.update.fallbackAfter)" : nil
+        fallback = awaitsApproval ? Self.fallback(after: plan, to: target, cluster.updatePolicy) : nil
         window = AwaitedWindow(
             before: impact ?? .noOp, changesSettings: awaitsApproval && !plan.diff.settings.isEmpty, in: cluster,
             after: updates, now: now)
@@ -62,11 +63,11 @@ public struct Preflight: Sendable, Hashable {
             return
         }
         let blocking = Self.blockingHosts(plan, cluster, hosts)
-        let rollbacks = Rollbacks(from: target, updates: updates, revisions: revisions)
         let provisioned = Set(cluster.provisionedHosts)
         let byHost = affected.flatMap { planned -> [Finding] in
             let joins = joining.contains(planned.name)
-            let rollback = rollbacks.finding(for: planned)
+            let own = target.forPool(planned.poolID)
+            let rollback = Rollbacks(from: own, in: planned.poolID, updates, revisions).finding(for: planned)
             guard let host = hosts.first(where: { $0.name == planned.name }) else {
                 if provisioned.contains(planned.name) { return [] }
                 return [Self.notRegistered(planned.name, joins ? .blocks : .risks), rollback].compactMap(\.self)
@@ -74,11 +75,12 @@ public struct Preflight: Sendable, Hashable {
             let findings: [Finding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
                 joins ? Self.addressConflict(of: host, joining: cluster, among: hosts) : nil,
-                Self.platformMismatch(of: host, with: target),
+                Self.platformMismatch(of: host, with: own),
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),
-                planned.impact == .repave ? Self.diskTooSmall(on: host, for: imageBytes) : nil, rollback,
-                planned.impact == .repave ? Self.discardedFiles(on: host, by: target) : nil,
+                planned.impact == .repave
+                    ? Self.diskTooSmall(on: host, for: poolBytes[planned.poolID] ?? imageBytes) : nil, rollback,
+                planned.impact == .repave ? Self.discardedFiles(on: host, by: own) : nil,
             ]
             return findings.compactMap(\.self)
         }
@@ -87,18 +89,27 @@ public struct Preflight: Sendable, Hashable {
         }
         let forecast = updates.last { $0.toRevision == target.name }.flatMap { ForecastRecord(of: $0) }
         let end = (window?.opensAt ?? now) + max(Self.minimumCertificateLifetime, forecast?.total?.atMost ?? .zero)
-        let downloading = affected.filter { $0.impact == .repave || joining.contains($0.name) }.map { $0.name }
+        let downloading = affected.filter { $0.impact == .repave || joining.contains($0.name) }
         var all = Self.findings(of: cluster, plan)
         if let finding = Self.expiringCertificate(of: cluster, before: end) { all.append(finding) }
         all += byHost + unaffected.compactMap { Self.unreachable($0, isBlocking: true) }
         if lacksImage, let finding = Self.missingImage(of: target, for: downloading, hosts) { all.append(finding) }
         let needsKubernetes = affected.contains { $0.impact >= .rollingUpgrade || joining.contains($0.name) }
         if lacksKubernetesImage, needsKubernetes { all.append(Self.missingKubernetesImage(of: target)) }
-        let names = Set(affected.map(\.name))
         all += Self.untrustedImages(
             of: target, after: revisions.first { $0.name == plan.fromRevision }, signers: content?.imageSigners ?? [:],
-            on: hosts.filter { names.contains($0.name) }, joining: joining)
+            for: affected, on: hosts, joining: joining)
         findings = Self.sorted(all + ofContent)
+    }
+
+    private static func fallback(after plan: UpdatePlan, to target: ClusterRevision, _ policy: UpdatePolicy) -> String?
+    {
+        let delay = policy.fallbackAfter
+        guard plan.hosts.contains(where: { $0.role == .controlPlane && $0.impact == .repave }), delay > .zero,
+            plan.downtime == nil || policy.allowsFallbackDowntime, !target.kubernetesImages.isEmpty
+        else { return nil }
+        return "if no host reaches the hub with the new OS image for \(delay.goNotation), one control-plane host "
+            + "reboots into its previous image, and back if that does not help (spec.update.fallbackAfter)"
     }
 
     private static func sorted(_ findings: [Finding]) -> [Finding] {
@@ -109,11 +120,13 @@ public struct Preflight: Sendable, Hashable {
     ///
     /// - Parameters:
     ///   - imageBytes: The size of the image; `nil` to use the size in the update's forecast.
+    ///   - poolBytes: The same for pools with values of their own.
     ///   - lacksImage: Whether the hub lacks the image; `nil` to use the findings in the update's forecast.
     ///   - lacksKubernetesImage: The same for the Kubernetes image.
     public init?(
         of update: ClusterUpdate, cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate],
-        revisions: [ClusterRevision], imageBytes: Int64? = nil, lacksImage: Bool? = nil,
+        revisions: [ClusterRevision], imageBytes: Int64? = nil, poolBytes: [PoolID: Int64] = [:],
+        lacksImage: Bool? = nil,
         lacksKubernetesImage: Bool? = nil, now: Timestamp
     ) {
         guard let from = revisions.first(where: { $0.name == update.fromRevision }),
@@ -122,7 +135,7 @@ public struct Preflight: Sendable, Hashable {
         let found = ForecastRecord(of: update)?.findings ?? []
         self.init(
             of: UpdatePlan(update.plan, from: from, to: to), to: to, cluster: cluster, hosts: hosts, updates: updates,
-            revisions: revisions, imageBytes: imageBytes ?? update.forecast?.imageBytes,
+            revisions: revisions, imageBytes: imageBytes ?? update.forecast?.imageBytes, poolBytes: poolBytes,
             lacksImage: lacksImage ?? found.contains { $0.reason == .imageMissing },
             lacksKubernetesImage: lacksKubernetesImage ?? found.contains { $0.reason == .kubernetesImageMissing },
             content: update.forecast?.contentCheck, now: now)

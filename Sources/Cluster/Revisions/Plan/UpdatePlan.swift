@@ -34,9 +34,10 @@ public struct UpdatePlan: Sendable, Hashable {
     /// - Parameters:
     ///   - origins: The revision that each host runs.
     ///   - pools: The names of the cluster's pools, in order.
+    ///   - layers: What the site reports about its layers.
     public init(
         from origins: UpdateOrigins, to new: ClusterRevision, hosts: [PlannedHost], pools: [String],
-        warnings: [Finding] = []
+        layers: [LayerStatus] = [], warnings: [Finding] = []
     ) {
         clusterName = new.clusterName
         fromRevision = origins.start?.name
@@ -54,7 +55,7 @@ public struct UpdatePlan: Sendable, Hashable {
                 for sentence in sentences where !irreversible.contains(sentence) { irreversible.append(sentence) }
             }
             var planned = PlanRecord.Host(
-                name: host.name, pool: host.pool, role: host.role, impact: diff.impact(on: host.name),
+                name: host.name, pool: host.pool, role: host.role, impact: diff.impact(on: host.name, in: host.poolID),
                 fromRevision: origin?.name)
             planned.isWitness = host.isWitness
             return planned
@@ -68,6 +69,7 @@ public struct UpdatePlan: Sendable, Hashable {
                 restarts = Set(starts.flatMap { WorkloadRestarts.sentences(from: $0, to: new) }).sorted()
             }
         }
+        merged.heedOrigins(in: layers)
         diff = merged
         self.warnings = warnings
         self.irreversible = irreversible
@@ -136,7 +138,8 @@ public struct UpdatePlan: Sendable, Hashable {
     /// cluster as a whole.
     public func hosts(touchedBy change: PlanRecord.Change) -> [String] {
         guard change.impact.touchesHosts else { return [] }
-        return change.hosts.isEmpty ? hosts.filter { $0.impact.touchesHosts }.map { $0.name } : change.hosts
+        guard change.hosts.isEmpty else { return change.hosts }
+        return hosts.filter { $0.impact.touchesHosts && diff.applies(change, to: $0.poolID) }.map { $0.name }
     }
 
     private func withAffectedHosts(in layer: PlanRecord.Layer) -> PlanRecord.Layer {
@@ -154,7 +157,7 @@ public struct UpdatePlan: Sendable, Hashable {
     private static func downtime(hosts: [PlannedHost], diff: RevisionDiff) -> String? {
         let controlPlane = hosts.filter { $0.role == .controlPlane }
         guard Redundancy(voters: controlPlane.count) == .single, let host = controlPlane.first else { return nil }
-        let impact = diff.impact(on: host.name)
+        let impact = diff.impact(on: host.name, in: host.poolID)
         guard impact.interruptsHosts else { return nil }
         if impact == .agentRestart {
             return "\(host.name) is the only control-plane host: the API server's endpoint is down while its agent "

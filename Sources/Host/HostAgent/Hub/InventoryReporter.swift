@@ -37,8 +37,8 @@ struct InventoryReporter: Component {
     }
     let interval: Duration? = .seconds(60)
 
-    /// Reads everything once an hour and when the EdgeHost changes, and in between only the trusted keys and the
-    /// files that an OS upgrade would discard.
+    /// Reads everything once an hour and when the EdgeHost changes, and in between only the trusted keys, the
+    /// networks and the files that an OS upgrade would discard.
     mutating func reconcile() async throws {
         let (now, version) = (effects.time.uptime, hub.session.value.instructions?.resourceVersion)
         if inventory.map({ now - $0.uptime >= .seconds(3600) }) ?? true || reported?.version != version {
@@ -55,6 +55,7 @@ struct InventoryReporter: Component {
         if let keys = try? await images.trustedKeyIDs() {
             inventory?.patch.inventory.imageKeys = keys.count <= HostInventory.imageKeyLimit ? keys : []
         }
+        if let networks = try? await networks() { inventory?.patch.inventory.networks = networks }
         if let hardware = hardware.value { inventory?.patch.inventory.hardware = hardware }
         guard let patch = inventory?.patch, reported?.patch != patch || reported?.version != version else { return }
         try await report(patch)
@@ -110,6 +111,17 @@ struct InventoryReporter: Component {
         }
         completed.discardedFileCount = files.count
         return completed
+    }
+
+    private func networks() async throws -> [HostNetwork]? {
+        let ip = NetworkInterfaces(effects: effects)
+        guard let interfaces = try await ip.query(["address", "show", "up"]) else { return nil }
+        var routes: [JSONValue] = []
+        for family in ["-4", "-6"] {
+            let output = try? await ip.run(["-json", family, "route", "show", "default"])
+            routes += (try? JSONValue(parsing: output ?? []))?.arrayValue ?? []
+        }
+        return HostNetwork.all(interfaces: interfaces, routes: routes)
     }
 
     private func containerdVersion() async -> String? {

@@ -5,7 +5,7 @@ import ResourceClient
 /// Rejects a control-plane endpoint that is the address of one of the cluster's workers, because the site's leader
 /// would take that address over.
 ///
-/// The address of a control-plane host is allowed, since that host serves the API anyway. Hosts of other clusters are
+/// The plan judges the address of a control-plane host, which suits only a single one. Hosts of other clusters are
 /// not checked: at another site, the same address belongs to another machine.
 struct EndpointAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [EdgeCluster.groupKind]

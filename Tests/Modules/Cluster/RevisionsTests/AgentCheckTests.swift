@@ -57,6 +57,20 @@ struct AgentCheckTests {
             ])
     }
 
+    @Test(
+        "A change that an earlier agent would ignore needs a newer one",
+        arguments: [
+            ("clusterConfiguration.apiServer.certSANs", 1), ("joinConfiguration.nodeRegistration.kubeletExtraArgs", 1),
+            ("kubeProxyConfiguration.mode", 1), ("kubeletConfiguration.maxPods", 0),
+        ])
+    func needsConvergence(path: String, count: Int) throws {
+        var target = revision(agent: nil)
+        let index = try #require(target.layers.firstIndex { $0.type == .k8s })
+        target.layers[index].values = .tree("cluster.config.\(path)", "new")
+        #expect(findings(capabilities: [], to: target).count == count)
+        #expect(findings(capabilities: ["Convergence"], to: target) == [])
+    }
+
     @Test("An unsupported agent is a risk, unless the change or the join replaces it", arguments: [true, false])
     func oldAgent(joins: Bool) {
         let isRisk = { (target: ClusterRevision) in

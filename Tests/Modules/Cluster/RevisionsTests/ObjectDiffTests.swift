@@ -25,18 +25,36 @@ import Testing
         return UpdatePlan(from: fixture.revision, to: target.revision, hosts: [], pools: [])
     }
 
-    @Test("A new object is shown in full, and its image, its privileges and a deleted volume are pointed out")
+    @Test("A new object is shown in full, and its image, its privileges and a deleted Secret are pointed out")
     func highlights() {
         let container: JSONValue = ["name": "main", "image": "till:2", "securityContext": ["privileged": true]]
         let plan = plan(
-            from: ["metallb": [RevisionFixture.object("PersistentVolumeClaim", "sales", in: "shop")]],
+            from: ["metallb": [RevisionFixture.object("Secret", "sales", in: "shop")]],
             to: ["metallb": [workload(["hostNetwork": true, "containers": [container]])]])
-        #expect(plan.text.contains("image: till:2") && plan.text.contains("- kind: PersistentVolumeClaim"))
+        #expect(plan.text.contains("image: till:2") && plan.text.contains("- kind: Secret"))
         #expect(
             plan.record.highlights.map { $0.split(separator: " ").dropFirst(2).prefix(5).joined(separator: " ") } == [
                 "runs the new image till:2", "runs the container main privileged", "uses the host's network",
-                "is deleted, and so is",
+                "is deleted, with its passwords",
             ])
+    }
+
+    @Test("A plan deletes no volume, and nothing that the layer has not created")
+    func tellsOrigins() {
+        var fixture = RevisionFixture()
+        fixture["metallb"].manifests =
+            ["amended", "coredns", "old", "own"].map { RevisionFixture.object("ConfigMap", $0, in: "kube-system") }
+            + [RevisionFixture.object("PersistentVolumeClaim", "sales", in: "shop")]
+        var status = LayerStatus()
+        status.amended = ["ConfigMap kube-system/amended"]
+        status.unknownOrigin = ["ConfigMap kube-system/old"]
+        let target = fixture.with { $0["metallb"].manifests = [] }.revision
+        let plan = UpdatePlan(from: UpdateOrigins(fixture.revision), to: target, hosts: [], pools: [], layers: [status])
+        let rules = ["object-amended", "object-amended", "origin-unknown", "object-deleted", "volume-kept"]
+        #expect(plan.diff.changes.map(\.ruleID) == rules)
+        status.name = "metallb"
+        let known = UpdatePlan(from: .init(fixture.revision), to: target, hosts: [], pools: [], layers: [status])
+        #expect(known.diff.changes[1].ruleID == "add-on-deleted", "the site knows that the layer has created it")
     }
 
     @Test("A new cluster has highlights too, and a hook that stays the same has none")

@@ -134,6 +134,36 @@ struct PreflightTests {
         #expect(found == (conflicts ? ["!AddressConflict w1"] : []))
     }
 
+    private static let endpoints: [(String, Finding.Severity?)] = [
+        ("192.0.2.10", nil), ("2001:db8::10", nil), ("api.example", nil), ("192.0.2.11", .blocks),
+        ("2001:db8:0::11", .blocks), ("192.0.2.0", .blocks), ("192.0.2.127", .blocks), ("192.0.2.1", .blocks),
+        ("2001:db8::", .blocks), ("192.0.2.200", .risks), ("198.51.100.10", .risks), ("fd00::1", .risks),
+    ]
+
+    @Test("An endpoint must fit the hosts' networks, but holds up no running cluster", arguments: endpoints)
+    func checksEndpoint(endpoint: String, severity: Finding.Severity?) {
+        func address(_ text: JSONValue, _ length: JSONValue) -> JSONValue {
+            ["scope": "global", "local": text, "prefixlen": length]
+        }
+        let own = [address("192.0.2.11", 25), address("192.0.2.10", 32), address("2001:db8::11", 64)]
+        let interfaces: [JSONValue] = [
+            ["ifname": "e0", "addr_info": .array(own)], ["ifname": "e1", "addr_info": [address("198.51.100.11", 24)]],
+        ]
+        var site = Site()
+        site.cluster.spec["network"] = ["controlPlaneEndpoint": ["host": .string(endpoint)]]
+        site.change("m1") {
+            $0.address = "192.0.2.11"
+            $0.inventory.networks = HostNetwork.all(
+                interfaces: interfaces, routes: [["dev": "e0", "gateway": "192.0.2.1"]])
+        }
+        func found() -> Finding.Severity? { site.preflight.findings.first { $0.reason == .addressConflict }?.severity }
+        #expect(found() == severity.map { _ in Finding.Severity.warns })
+        site.isNew = true
+        #expect(found() == severity)
+        site.controlPlane = ["m1"]
+        #expect(found() == (endpoint.hasSuffix("11") ? nil : severity))
+    }
+
     @Test("With fencing, a host without a management controller of its own gets a warning")
     func reportsUnavailableFencing() {
         var site = Site()
