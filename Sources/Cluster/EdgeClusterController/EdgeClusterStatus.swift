@@ -43,7 +43,12 @@ struct EdgeClusterStatus {
 
     mutating func record(_ claims: HostClaims, now: Timestamp) {
         waits += claims.waits
-        cluster.claimedPools = claims.accepted(cluster.hostPools)
+        cluster.claimedPools = claims.accepted(cluster.hostPools).map { accepted in
+            // A pool's values take effect only through a revision, and support bundles contain the status.
+            var pool = accepted
+            pool.overrides = []
+            return pool
+        }
         if !claims.problems.isEmpty {
             setFailure(.hostsClaimed, .hostUnavailable, wait: .hostUnavailable, claims.problems.map(\.description), now)
         } else if let wait = claims.waits.first {

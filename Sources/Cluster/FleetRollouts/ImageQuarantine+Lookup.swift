@@ -20,6 +20,12 @@ extension ImageQuarantine {
 extension ClusterUpdate {
     /// The hosts on which the update installs the OS image of its target revision.
     public var repavedHosts: [String] { self.plan.hosts.filter { $0.impact == .repave }.map { $0.name } }
+
+    /// Returns the OS images of the pools that the update repaves.
+    public func installedImages(of target: ClusterRevision) -> [String] {
+        let pools = Set(self.plan.hosts.filter { $0.impact == .repave }.map { $0.poolID })
+        return pools.sorted().flatMap { target.forPool($0).systemImages }
+    }
 }
 
 extension Snapshot {
@@ -29,6 +35,6 @@ extension Snapshot {
         guard !all.isEmpty, !update.repavedHosts.isEmpty,
             let target = self.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
         else { return nil }
-        return all.first { target.systemImages.contains(where: $0.blocks) }
+        return all.first { update.installedImages(of: target).contains(where: $0.blocks) }
     }
 }

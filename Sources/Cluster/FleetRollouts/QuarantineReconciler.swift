@@ -98,8 +98,9 @@ public struct QuarantineReconciler: Reconciler {
         let cluster = EdgeCluster.key(namespace: update.namespace, name: update.clusterName)
         return update.repavedHosts.filter { failed.contains($0) }.map { name in
             let host = snapshot.get(EdgeHost.self, namespace: update.namespace, name: name)
-            let ownImage = host?.inventory.architecture == .arm64 ? target.arm64OSImage : nil
-            return (host: name, image: ownImage ?? target.osImage, reporter: cluster)
+            let ofPool = target.forPool(update.plan.hosts.first { $0.name == name }?.poolID)
+            let ownImage = host?.inventory.architecture == .arm64 ? ofPool.arm64OSImage : nil
+            return (host: name, image: ownImage ?? ofPool.osImage, reporter: cluster)
         }
     }
 }

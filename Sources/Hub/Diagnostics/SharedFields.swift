@@ -11,9 +11,14 @@ enum SharedFields {
         ["apiVersion", "kind", "status"]
         + below("metadata", "name namespace uid generation creationTimestamp deletionTimestamp labels finalizers")
 
+    private static let poolFields =
+        below("spec.pools", "name role hosts spares witness replicas minReplicas maxReplicas machineTemplate")
+        + below("spec.pools", "autoscaling replaceFailedHosts maxUnavailable labels taints layers.name")
+
     private static let byKind: [GroupKind: [String]] = [
         EdgeCluster.groupKind: below(
-            "spec", "profiles.name profiles.version pools paused airGapped network update certificates health")
+            "spec", "profiles.name profiles.version paused airGapped network update certificates health")
+            + poolFields
             + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient"),
         EdgeHost.groupKind: below("spec", "approved consumerRef maintenance os revoked"),
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")

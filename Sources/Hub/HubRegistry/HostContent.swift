@@ -75,7 +75,9 @@ final class HostContent: Sendable {
         let target = machine?.hostName == host.name ? machine?.task?.target : nil
         if target?.hasImage(name) == true { return true }
         return try await history(of: cluster, for: edgeHost) { revision in
-            if revision.hostState.hasImage(name) { return true }
+            // A host may fetch the images of other pools for its neighbours.
+            let states = revision.distinctPools().map { revision.forPool($0).hostState }
+            if states.contains(where: { $0.hasImage(name) }) { return true }
             if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
             return try await images(of: revision, contain: requested)
         }

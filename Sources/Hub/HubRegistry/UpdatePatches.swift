@@ -48,8 +48,11 @@ public struct UpdatePatches: Sendable {
         let project = update.namespace
         let revisions = [project, update.fromRevision, update.toRevision]
         guard !seen.contains(revisions) else { return }
-        let before = try await images(of: update.fromRevision, in: project)
-        let after = try await images(of: update.toRevision, in: project)
+        let start = try await client.find(ClusterRevision.self, namespace: project, name: update.fromRevision)
+        let target = try await client.find(ClusterRevision.self, namespace: project, name: update.toRevision)
+        let pools = target?.distinctPools(after: start) ?? []
+        let before = pools.flatMap { images(of: start?.forPool($0)) }
+        let after = pools.flatMap { images(of: target?.forPool($0)) }
         var pairs: [[String]] = []
         for case (let old?, let new?) in zip(before, after) where old != new {
             let pair = [project, old.description, new.description]
@@ -60,8 +63,8 @@ public struct UpdatePatches: Sendable {
     }
 
     /// Returns the digests of a revision's image files, each kind and architecture at a fixed position.
-    private func images(of revision: String, in project: String) async throws -> [Digest?] {
-        let states = try await client.find(ClusterRevision.self, namespace: project, name: revision)?.hostState.variants
+    private func images(of revision: ClusterRevision?) -> [Digest?] {
+        let states = revision?.hostState.variants
         let digests: [String?] = (states ?? []).flatMap { [$0.osDigest, $0.kubernetesDigest, $0.agentDigest] }
         return digests.map { $0.flatMap { Digest($0) } }
     }

@@ -34,13 +34,19 @@ public struct TestResolver: RevisionResolver {
             ]
         }
         if web == "none" { layers.removeLast() }
-        return .resolved(
-            ResolvedRevision(spec: [
-                "clusterName": .string(input.cluster.name), "distribution": "kubeadm",
-                "kubernetesVersion": .string(kubernetes),
-                "os": ["pack": "edge-os", "version": .string(os), "image": .string("registry/os:\(os)@sha256:\(os)")],
-                "layers": .array(layers.map(\.json)),
-            ]))
+        var resolved = ResolvedRevision(spec: [
+            "clusterName": .string(input.cluster.name), "distribution": "kubeadm",
+            "kubernetesVersion": .string(kubernetes),
+            "os": ["pack": "edge-os", "version": .string(os), "image": .string("registry/os:\(os)@sha256:\(os)")],
+            "layers": .array(layers.map(\.json)),
+        ])
+        if let version = variables["workerOS"]?.stringValue {
+            var pool = RevisionPool()
+            pool.name = input.cluster.pools.last?.name
+            pool.osValues = ["options": ["system": ["uri": .string("registry/os:\(version)@sha256:\(version)")]]]
+            resolved.spec["pools"] = [pool.json]
+        }
+        return .resolved(resolved)
     }
 
     private static func downgrade(to version: String, _ input: ResolutionInput) -> ProfileProblem? {

@@ -129,7 +129,7 @@ struct ClusterHealth {
 
     /// Returns a finding if the host's boot loader has fallen back from the committed slot.
     private static func system(_ host: HostMachine, _ scope: ClusterScope) -> Finding? {
-        guard host.hasJoined, let wanted = scope.revision?.hostState else { return nil }
+        guard host.hasJoined, let wanted = scope.revision?.forPool(host.poolID).hostState else { return nil }
         guard let running = host.running, running.revision == wanted.revision, !wanted.hasSystem(running.osDigest)
         else { return nil }
         let cause = host.task?.parameters.isFallback == true ? "does not reach the hub" : "no longer boots"

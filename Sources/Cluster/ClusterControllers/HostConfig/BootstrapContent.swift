@@ -116,6 +116,7 @@ struct BootstrapContent {
         guard let cluster = scope.edgeCluster else { return secret }
         // An entry that does not decrypt is missing.
         var stored = HostSettings(in: present) ?? settings
+        stored.pool = stored.pool ?? workerPool
         // User data that is on its way to the site has not been removed.
         stored.access = access ?? stored.access
         stored.access?.sshAuthorizedKeys = cluster.sshAuthorizedKeys
@@ -127,6 +128,8 @@ struct BootstrapContent {
         return secret
     }
 
+    private var workerPool: String? { config.role == .worker ? machine?.pool : nil }
+
     private var settings: HostSettings {
         let pool = machine.flatMap(scope.pool(of:))
         var settings = HostSettings()
@@ -134,6 +137,7 @@ struct BootstrapContent {
         settings.host = host
         settings.mode = config.mode
         settings.role = config.role
+        settings.pool = workerPool
         settings.isWitness = pool?.witness == host
         settings.revision = config.revision
         settings.labels = pool?.labels ?? [:]

@@ -1,7 +1,7 @@
 public import CorbelAPI
 
 extension ClusterRevision {
-    /// The state of a host that runs the revision.
+    /// The state of a host that runs the revision. Pools may differ, so call `forPool` first.
     public var hostState: HostState {
         var state = HostState(
             revision: name, osVersion: self.osVersion, osImage: self.osImage,

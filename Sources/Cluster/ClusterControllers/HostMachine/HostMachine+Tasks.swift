@@ -98,4 +98,5 @@ extension HostMachine {
     var hasStartedJoining: Bool { isAdmitted || self.task != nil || hasBootstrapped }
 
     var pool: String { label(WellKnown.poolName) ?? "" }
+    var poolID: PoolID { PoolID(pool, role: self.role) }
 }

@@ -147,10 +147,10 @@ public struct HostMachineReconciler: Reconciler {
     /// Returns the revision that a host joins with: `runningRevision` or, if that image has failed on the host before,
     /// the target of an approved update, which may be waiting for this host.
     private func revision(for host: HostMachine, _ scope: ClusterScope) -> ClusterRevision? {
-        let running = runningRevision(for: host, scope)
+        let running = runningRevision(for: host, scope)?.forPool(host.poolID)
         guard let current = running, host.failedImages.contains(where: current.hostState.hasSystem),
             let update = scope.activeUpdate, update.isApproved,
-            let next: ClusterRevision = scope.find(update.toRevision),
+            let next = (scope.find(update.toRevision) as ClusterRevision?)?.forPool(host.poolID),
             !host.failedImages.contains(where: next.hostState.hasSystem),
             next.kubernetesVersion == current.kubernetesVersion || canJoin(with: next.kubernetesVersion, host, scope)
         else { return running }

@@ -75,14 +75,15 @@ struct MachineStatus {
     }
 
     private var isUpToDate: Bool {
-        guard let running = view.hostMachine?.running, let wanted = scope.revision else { return false }
+        let pool = view.hostMachine?.poolID
+        guard let running = view.hostMachine?.running, let wanted = scope.revision?.forPool(pool) else { return false }
         // After a boot loader fallback, the host reports the same revision with the previous image.
         if !wanted.hostState.hasSystem(running.osDigest) { return false }
         if running.revision == wanted.name { return true }
         guard let revision: ClusterRevision = scope.find(running.revision) else { return false }
         // A change that affects only workloads leaves the host up to date.
         return revision.digest == wanted.digest
-            || !RevisionDiff(from: revision, to: wanted).changes.contains { $0.impact.touchesHosts }
+            || !RevisionDiff(from: revision.forPool(pool), to: wanted).changes.contains { $0.impact.touchesHosts }
     }
 
     private func set(

@@ -129,9 +129,9 @@ public struct SiteRepair {
     /// The impact on what the host reports that it runs; the plan's for a host that does not report.
     private func impact(of update: ClusterUpdate, to target: ClusterRevision, on host: EdgeHost) -> Impact {
         guard let running = host.outage?.running else { return update.plan.impact }
-        if !target.hostState.hasSystem(running.osDigest) { return .repave }
+        if !target.forPool(.controlPlane).hostState.hasSystem(running.osDigest) { return .repave }
         guard let own: ClusterRevision = scope.find(running.revision) else { return update.plan.impact }
-        return RevisionDiff(from: own, to: target).hostImpact
+        return RevisionDiff(from: own.forPool(.controlPlane), to: target.forPool(.controlPlane)).hostImpact
     }
 
     /// The task has the ID that the site would give it, so that the site does not run it again.
@@ -143,7 +143,7 @@ public struct SiteRepair {
         // Another Kubernetes image of the same version needs only a restart.
         return HostTask(
             id: update.taskID, type: needed == .rollingUpgrade ? .restartServices : needed.taskType,
-            target: target.hostState, epoch: scope.epoch, leaseTransitions: 0,
+            target: target.forPool(.controlPlane).hostState, epoch: scope.epoch, leaseTransitions: 0,
             validateTimeout: scope.updatePolicy.validateTimeout, validateLimit: scope.validateLimit,
             parameters: parameters)
     }

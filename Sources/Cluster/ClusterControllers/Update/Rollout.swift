@@ -138,7 +138,7 @@ struct Rollout {
     private func task(for host: HostRollout) -> HostTask {
         let retries = context.attempt > 1 && isRetried(on: host)
         return HostTask(
-            id: context.taskID, type: host.taskType, target: context.targetState, gate: .prepare,
+            id: context.taskID, type: host.taskType, target: context.targetState(of: host.machine), gate: .prepare,
             epoch: scope.epoch,
             leaseTransitions: context.term.transitions,
             validateTimeout: scope.updatePolicy.validateTimeout,
@@ -149,7 +149,7 @@ struct Rollout {
     /// Whether a retry lets `host` try an image from its `failedImages` again. Only if it failed or refused in this
     /// update: the user's request does not cover hosts whose failure the user has not seen.
     private func isRetried(on host: HostRollout) -> Bool {
-        host.machine.failedImages.contains(where: context.targetState.hasSystem)
+        host.machine.failedImages.contains(where: context.targetState(of: host.machine).hasSystem)
             && entry(of: host)?.hasFailed == true
     }
 
@@ -277,7 +277,7 @@ struct Rollout {
 
     /// Opens the gate of the host's task.
     private func openGate(_ host: HostRollout, _ decision: inout Decision) {
-        setGate(.proceed, of: host, desired: context.targetState, &decision)
+        setGate(.proceed, of: host, desired: context.targetState(of: host.machine), &decision)
         decision.recordEvent(
             EventDraft(
                 about: context.update, reason: "UpdatingHost",

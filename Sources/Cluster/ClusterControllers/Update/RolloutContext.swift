@@ -10,8 +10,6 @@ struct RolloutContext {
     let term: LeadershipTerm
     let now: Timestamp
     let taskID: String
-    /// What hosts run after the update.
-    let targetState: HostState
     /// The system pods that the update waits for. An aborted update waits for none, because only the next update may be
     /// able to repair them.
     let unreadySystemPods: [UnreadySystemPod]
@@ -23,11 +21,13 @@ struct RolloutContext {
         self.term = term
         self.now = now
         taskID = update.taskID
-        targetState = target.hostState
         unreadySystemPods = update.approval.ignoresSystemPods || update.isAborted ? [] : scope.unreadySystemPods
     }
 
     var attempt: Int { update.attempt }
+
+    /// Returns what a host runs after the update.
+    func targetState(of machine: HostMachine) -> HostState { target.forPool(machine.poolID).hostState }
 
     /// The wait for the content of the target's layers. Without it, the update could disrupt hosts and never complete.
     var missingContent: Wait? {
@@ -119,7 +119,7 @@ struct RolloutContext {
     /// Whether a host runs another image than the target's. The revision alone does not show that: after a boot loader
     /// fallback, the host reports the same revision with the previous image.
     func lacksTargetSystem(_ machine: HostMachine) -> Bool {
-        machine.running.map { !targetState.hasSystem($0.osDigest) } ?? true
+        machine.running.map { !targetState(of: machine).hasSystem($0.osDigest) } ?? true
     }
 
     /// Returns the impact on an unplanned host that runs the revision `name`: the plan's highest, or more if the host
@@ -129,7 +129,9 @@ struct RolloutContext {
         let common = update.plan.settings.isEmpty ? update.plan.impact : update.plan.hosts.map(\.impact).min() ?? .noOp
         let planned = common.touchesHosts ? common : .noOp
         guard let name, name != target.name, let own: ClusterRevision = scope.find(name) else { return planned }
-        return max(planned, RevisionDiff(from: own, to: target).impact(on: machine.hostName))
+        let needed = RevisionDiff(from: own, to: target).impact(on: machine.hostName, in: machine.poolID)
+        // Where pools differ, the plan for other hosts says nothing about this one.
+        return own.pools.isEmpty && target.pools.isEmpty ? max(planned, needed) : needed
     }
 
     /// Whether the host runs the revision, or one that does not differ from it in anything that affects hosts.
@@ -141,7 +143,7 @@ struct RolloutContext {
             return true
         }
         if own.digest == planned.digest { return true }
-        return !RevisionDiff(from: own, to: planned).impact(on: machine.hostName).touchesHosts
+        return !RevisionDiff(from: own, to: planned).impact(on: machine.hostName, in: machine.poolID).touchesHosts
     }
 
     /// Returns the disruption of a host by this update, whether its request is stored yet or not.

@@ -111,7 +111,7 @@ struct RestoreProgress {
             $0.clusterName = cluster.name
             $0.snapshotName = restore.snapshotName
             $0.keySecret = restore.keySecretName
-            $0.target = revision.hostState
+            $0.target = revision.forPool(.controlPlane).hostState
         }
     }
 

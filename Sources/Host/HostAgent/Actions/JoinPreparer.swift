@@ -77,14 +77,14 @@ struct JoinPreparer: Component {
         let namespace = registration.namespace
         guard let name = EdgeHost(try await hub.get(registration.key)).consumerCluster,
             let cluster = try await hub.find(EdgeCluster.self, namespace: namespace, name: name),
-            cluster.acceptedPools.contains(where: { $0.activeHosts.contains(registration.name) }),
+            let pool = cluster.acceptedPools.first(where: { $0.activeHosts.contains(registration.name) }),
             let revision = cluster.currentRevision ?? cluster.latestRevision
         else { return nil }
         let key = ClusterRevision.key(namespace: namespace, name: revision)
         guard let target = try await hub.find(key).map({ ClusterRevision($0) }) else { return nil }
         // Mounting a Kubernetes image runs its containerd.
         try await executor.site.hub.revisionKey?.check(target, as: key)
-        return target.hostState.on(.local)
+        return target.forPool(pool.id).hostState.on(.local)
     }
 
     private func prepare(_ image: Image) async throws {

@@ -121,7 +121,7 @@ actor SystemLink {
         let revisionKey = ClusterRevision.key(namespace: key.namespace, name: target.revision)
         let revision = ClusterRevision(try await hub.client().get(revisionKey))
         try verifier.check(revision, as: revisionKey)
-        guard revision.hostState == target else {
+        guard revision.forPool(.controlPlane).hostState == target else {
             throw StatusError(.invalid, "the task's target differs from the signed revision \(revision.name)")
         }
         return revision

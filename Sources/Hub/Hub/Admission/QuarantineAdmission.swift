@@ -16,7 +16,7 @@ struct QuarantineAdmission: AdmissionPlugin {
             let field = Self.field(starting: update, old: ClusterUpdate(old)), !update.repavedHosts.isEmpty,
             let target = try await client.find(
                 ClusterRevision.self, namespace: update.namespace, name: update.toRevision),
-            let quarantine = try await client.quarantine(of: target.systemImages, in: update.namespace)
+            let quarantine = try await client.quarantine(of: update.installedImages(of: target), in: update.namespace)
         else { return request.object }
         throw request.invalid([.forbidden(field, "\(quarantine.message); \(quarantine.remedy)")])
     }

@@ -40,8 +40,9 @@ struct SoftwareSearchHandler: RequestHandler {
                 layer.images.filter { $0.matches(search: text) }.map { [$0, "layer \(layer.name)"] }
             }
             let system = "OS image \(revision.osPack):\(revision.osVersion)"
-            let sources =
-                revision.systemImages.map { ($0, system) } + revision.kubernetesImages.map { ($0, "Kubernetes image") }
+            let shared = revision.forPool(nil).systemImages
+            let systems = revision.systemImages.map { ($0, shared.contains($0) ? system : "OS image of a pool") }
+            let sources = systems + revision.kubernetesImages.map { ($0, "Kubernetes image") }
             for (image, _) in sources where !packages.keys.contains(image) {
                 let listed = try await images.inventory(of: image, in: project)?.packages
                 packages.updateValue(listed?.filter { $0.matches(search: text) }, forKey: image)

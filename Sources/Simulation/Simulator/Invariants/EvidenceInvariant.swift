@@ -166,7 +166,8 @@ struct EvidenceInvariant: Invariant {
     /// Whether the host's agent has ever reported running the update's target.
     private func hasRun(_ update: ClusterUpdate, _ host: Int, _ world: SimulatedWorld) -> Bool {
         let target = world.hub.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
-        return target.map { systems[host]?.contains($0.hostState.versionKey) ?? false } ?? true
+        let pool = update.plan.hosts.first { $0.name == world.machines[host].name }?.poolID
+        return target.map { systems[host]?.contains($0.forPool(pool).hostState.versionKey) ?? false } ?? true
     }
 }
 

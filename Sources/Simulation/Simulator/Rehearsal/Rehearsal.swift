@@ -154,8 +154,9 @@ public struct Rehearsal: Sendable {
             run.ending = .completes
             return run
         }
+        let pool = change.plan.hosts.first { $0.impact == .repave }?.poolID
         let approval = world.requestRevision(change.origins.count + 1) {
-            if let scenario { $0.prepare(scenario, digest: change.to.hostState.osDigest) }
+            if let scenario { $0.prepare(scenario, digest: change.to.forPool(pool).hostState.osDigest) }
         }
         if scenario == .linkDown { world.sites[0].linkIsCutUntil = world.now + timeout * 2 }
         if scenario == .registryDown { world.registryIsDownUntil = world.now + .seconds(600) }

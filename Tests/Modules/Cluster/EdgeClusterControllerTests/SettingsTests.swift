@@ -61,6 +61,19 @@ struct SettingsTests {
         #expect(world.update?.plan.settings.map { $0.hosts } == [["b"]])
     }
 
+    @Test("The OS image of a pool reaches only its hosts")
+    func changesOnePool() {
+        var world = TestWorld.running(workers: ["w"])
+        world.approveUpdate(of: "workerOS", to: "2.0.0")
+        world.run(rounds: 200) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed)
+        let updated = world.site.snapshot.list(HostMachine.self).filter {
+            $0.running?.revision == world.update?.toRevision
+        }
+        #expect(updated.map { $0.hostName } == ["w"])
+        #expect(updated.first?.running?.osImage == "registry/os:2.0.0@sha256:2.0.0")
+    }
+
     @Test("A revert holds while the inputs keep the change, and ends with the next one")
     func reverts() throws {
         var world = TestWorld.running()
