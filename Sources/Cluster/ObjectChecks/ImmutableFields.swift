@@ -56,8 +56,8 @@ enum ImmutableFields {
             return "keep it, or give the object another name, which deletes the old one with its contents"
         }
         return
-            "keep it. A volume can expand, to a quantity such as 20Gi, but under another name the object starts with empty volumes, "
-            + "without its data"
+            "keep it. A volume can expand, to a quantity such as 20Gi, but under another name "
+            + "the object starts with empty volumes, without its data"
     }
 
     /// Returns a value without the parts that make no difference to the server; `nil` if nothing is left.

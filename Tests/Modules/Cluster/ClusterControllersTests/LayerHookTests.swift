@@ -93,6 +93,31 @@ import Testing
         #expect(run(&site) == [skips ? "delete Job a" : "apply Job a", "apply ConfigMap settings"])
     }
 
+    @Test("An adopted workload with a volume is neither restored nor uninstalled")
+    func keepsAdoptedDatabase() {
+        let pod: JSONValue = ["volumes": [["name": "data", "persistentVolumeClaim": ["claimName": "data"]]]]
+        let database: JSONValue = [
+            "apiVersion": "apps/v1", "kind": "Deployment", "metadata": ["name": "db", "namespace": "web"],
+            "spec": ["template": ["spec": pod]],
+        ]
+        var site = site([database, job("uninstall", "pre-delete")])
+        site.server.put(Unstructured(json: database))
+        #expect(run(&site).contains("apply Deployment db"))
+        site.advanceRevision { $0.removeLast() }
+        #expect(run(&site) == [])
+    }
+
+    @Test("A hook deletes only an object that it has created", arguments: [true, false])
+    func keepsForeignObject(isForeign: Bool) {
+        var hook = settings("blue")
+        hook["metadata", "annotations"] = [
+            "helm.sh/hook": "pre-install", "helm.sh/hook-delete-policy": "hook-succeeded",
+        ]
+        var site = site([hook])
+        if isForeign { site.server.put(Unstructured(json: settings("red"))) }
+        #expect(run(&site).contains("delete ConfigMap settings") != isForeign)
+    }
+
     @Test("Renaming a layer does not run its delete hooks")
     func skipsHooksOfRenamedLayer() {
         var site = site([settings("blue"), job("uninstall", "pre-delete")])

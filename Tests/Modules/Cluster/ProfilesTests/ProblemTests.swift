@@ -205,7 +205,8 @@ struct Mistake: Sendable, CustomTestStringConvertible {
         ) { $0.osValues = "options: {system: {uri: 'registry.example/ubuntu@sha256:1'}}" },
         Mistake(
             "an invalid stage", .invalidStage,
-            #"profile infra 1.0.0, layer os, stages.boot: must be a list of steps, each of which begins with `-`: "string""#,
+            #"profile infra 1.0.0, layer os, stages.boot: must be a list of steps, "#
+                + #"each of which begins with `-`: "string""#,
             field: values
         ) {
             let uri = "registry.example/ubuntu:1\(StackFixture.pin)"
@@ -225,7 +226,8 @@ struct Mistake: Sendable, CustomTestStringConvertible {
     static let ofInstallation = [
         Mistake(
             "an invalid stage in the Kubernetes layer", .invalidStage,
-            #"profile infra 1.0.0, layer k8s, stages.boot: must be a list of steps, each of which begins with `-`: "string""#,
+            #"profile infra 1.0.0, layer k8s, stages.boot: must be a list of steps, "#
+                + #"each of which begins with `-`: "string""#,
             field: "spec.layers[1].values"
         ) { $0.kubernetesValues = "stages: {boot: x}" },
         Mistake(

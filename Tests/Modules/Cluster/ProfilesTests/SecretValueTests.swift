@@ -221,6 +221,11 @@ struct SecretValueTests {
         let expected = (follows ? new : old).replacing("R", with: "xxxxxxxx")
         #expect(filled(next)[0]["data", "line"] == .string(Self.encoded(expected)))
         #expect(next.warnings.contains { $0.reason == .generatedValue } == !follows)
+        guard follows, old != new else { return }
+        let followed = storing(first, in: writing(new, own: "z")).with { $0.running = running }.revision
+        let last = try #require(
+            storing(next, in: writing("a=1 b=RR", own: "y")).with { $0.running = followed }.resolved)
+        #expect(filled(last)[0]["data", "line"] == filled(next)[0]["data", "line"], "it never returns to old values")
     }
 
     @Test("A new pack.generation replaces the passwords once")

@@ -271,7 +271,12 @@ extension LayerSiteTests {
             #expect(try await site.get(claim.key).requestedStorage == "2Gi")
         }
 
-        try await run(4, nil)
+        var scaled = manifests("1Gi")
+        scaled[0].spec["replicas"] = 5
+        try await run(4, scaled)
+        try await reconcile { try await site.get(set).spec["replicas"] == 5 }
+
+        try await run(5, nil)
         let inventory = ConfigMap.key(namespace: namespace, name: ObjectName.inventory("chart", of: "shop"))
         try await reconcile { ConfigMap(try await site.get(inventory)).data["operation"]?.contains("done") == true }
         #expect(try await !site.exists(set))

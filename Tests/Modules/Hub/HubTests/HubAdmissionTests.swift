@@ -181,7 +181,7 @@ struct HubAdmissionTests {
         let cluster = try await hub.create(EdgeCluster.sample(in: "north"), by: "test")
         let error = await #expect(throws: StatusError.self) { try await hub.delete(north.key) }
         #expect(error?.reason == .conflict && error?.message.contains("delete the clusters first") == true)
-        #expect(error?.message.hasSuffix(": shop") == true)
+        #expect(error?.message.hasSuffix(": shop; their data is lost") == true)
         try await hub.delete(cluster.key)
         try await hub.delete(north.key)
         #expect(try await hub.find(Namespace.self, name: "north")?.isDeleting == true)
