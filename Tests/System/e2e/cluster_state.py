@@ -20,7 +20,7 @@ State = dict[str, str]
 DIRECTORIES = ["/etc", "/run/systemd/network", "/run/systemd/resolved.conf.d", "/run/chrony-dhcp"]
 FILES = ["/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env"]
 # Keys and identities, of which only the existence is compared.
-GENERATED = re.compile(r"/etc/(kubernetes/(pki/|[\w-]+\.conf)|ssh/ssh_host|machine-id|iscsi/initiatorname|nvme/host)")
+GENERATED = re.compile(r"/etc/(kubernetes/(pki/|[\w-]+\.conf)|ssh/ssh_host|machine-id|hostid|iscsi/init|nvme/host)")
 # The backups of kubeadm, of stages and of the shadow suite, and the list of the CAs that Corbel has installed.
 BACKUPS = re.compile(r"/etc/(kubernetes/tmp|corbel/(originals|site-cas)|\w+-$|\.pwd\.lock)")
 # The stratum says how the clock was last set. `kubeadm init` also publishes the resolver that it has found on its host,

@@ -134,10 +134,13 @@ class PersistentPathTests(unittest.TestCase):
 
     def test_a_boot_removes_only_the_network_configuration_of_pods(self):
         own = {"/etc/cni/net.d/image.conf": ""}
-        self.machine.write_slot("A", own, profile=stage_that_writes("/etc/cni/net.d/stage.conf"))
-        self.boot("A", "touch /etc/cni/net.d/05-cilium.conflist")
-        self.machine.write("data/boot/A/stages.json", "{}")
+        stages = stage_that_writes("/etc/cni/net.d/stage.conf")
+        stages["initramfs"][0]["if"] = "[ ! -e /etc/has-booted ]"
+        self.machine.write_slot("A", own, profile=stages)
+        self.boot("A", "touch /etc/has-booted /etc/cni/net.d/05-cilium.conflist")
         assert self.boot("A", "ls /etc/cni/net.d") == ["image.conf", "stage.conf"]
+        self.machine.write("data/boot/A/stages.json", "{}")
+        assert self.boot("A", "ls /etc/cni/net.d") == ["image.conf"], "a removed step is undone"
 
     def test_the_boot_after_a_reset_has_only_the_cni_plugins_of_the_image(self):
         show = "sha256sum /opt/cni/bin/*"
