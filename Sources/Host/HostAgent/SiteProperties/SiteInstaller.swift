@@ -25,8 +25,10 @@ public struct SiteInstaller: Sendable {
     /// - Parameter directory: The agent's data directory.
     public func prepareBoot(from directory: String, logger: Logger) async throws {
         let store = SiteStore(directory: directory, files: files, logger: logger)
-        let properties = await store.record().confirmed.laid(over: store.ownProperties())
-        try await write(SiteFiles(properties).all)
+        let record = await store.record()
+        let own = await store.ownProperties()
+        let properties = record.confirmed.laid(over: own)
+        try await write(SiteFiles(properties, legacy: record.legacyNetwork(over: own)).all)
         try await trust(properties.certificates)
     }
 

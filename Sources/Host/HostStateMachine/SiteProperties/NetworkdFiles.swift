@@ -7,15 +7,15 @@ public struct NetworkdFiles {
     private static let prefix = "/run/systemd/network/05-corbel-"
 
     private let links: [NetworkLink]
-    /// Whether netplan's defaults apply. The short form has those of the ports that are not listed.
+    /// Whether netplan's defaults apply. They do not to the short form, or to a network of Corbel 0.1.0.
     private let isNetplan: Bool
     /// Whether the DNS servers of a device get the routing domain `~.`. That prefers them to those from DHCP, and ranks
     /// them with the site's `nameservers`, which would otherwise hide them.
     private let prefersNameservers: Bool
 
-    init(_ properties: SiteProperties) {
+    init(_ properties: SiteProperties, legacy: SiteNetwork?) {
         links = properties.links
-        isNetplan = properties.interfaces.isEmpty
+        isNetplan = properties.interfaces.isEmpty && properties.network != legacy
         prefersNameservers = !isNetplan || !properties.nameservers.isEmpty
     }
 
@@ -118,7 +118,12 @@ public struct NetworkdFiles {
         let overrides = device.dhcp4 ? device.dhcp4Overrides : device.dhcp6Overrides
         let isShared = isNetplan && (!device.dhcp6 || overrides == device.dhcp6Overrides)
         lines += [isShared ? "[DHCP]" : "[DHCPv4]", "ClientIdentifier=\((device.dhcpIdentifier ?? .mac).rawValue)"]
-        guard isNetplan else { return lines + (device.nameservers.addresses.isEmpty ? [] : ["UseDNS=no"]) }
+        guard isNetplan else {
+            let usesDNS = overrides.usesDNS ?? (device.nameservers.addresses.isEmpty ? nil : false)
+            lines += Self.line("UseDNS", usesDNS.map { Self.word($0) })
+            lines += Self.line("UseRoutes", overrides.usesRoutes.map { Self.word($0) })
+            return lines + Self.line("RouteMetric", overrides.routeMetric)
+        }
         let flags: [(String, Bool?)] = [
             ("UseMTU", overrides.usesMTU ?? true), ("UseDNS", overrides.usesDNS), ("UseRoutes", overrides.usesRoutes),
             ("UseNTP", overrides.usesNTP), ("UseHostname", overrides.usesHostname),

@@ -17,8 +17,9 @@ public struct SiteChange: Sendable, Hashable {
     /// The overlay interface to create.
     public private(set) var overlay: OverlayInterface?
 
-    public init(from old: SiteProperties, to new: SiteProperties) {
-        let (before, after) = (SiteFiles(old), SiteFiles(new))
+    public init(from old: SiteProperties, to new: SiteProperties, legacy: SiteNetwork? = nil) {
+        let before = SiteFiles(old, legacy: legacy)
+        let after = SiteFiles(new, legacy: legacy)
         let paths = after.all.map(\.path)
         removedPaths = before.all.map(\.path).filter { !paths.contains($0) }
         reloadsNetwork = before.network != after.network
@@ -40,8 +41,8 @@ public struct SiteChange: Sendable, Hashable {
     }
 
     /// - Parameter own: The properties in the host's own user data.
-    init(from old: SiteAssignment, to new: SiteAssignment, over own: SiteProperties) {
-        self.init(from: old.laid(over: own), to: new.laid(over: own))
+    init(from old: SiteAssignment, to new: SiteAssignment, over own: SiteProperties, legacy: SiteNetwork?) {
+        self.init(from: old.laid(over: own), to: new.laid(over: own), legacy: legacy)
         guard old.overlay != new.overlay else { return }
         cleanUps.append(["link", "delete", "dev", OverlayInterface.name])
         overlay = new.overlay

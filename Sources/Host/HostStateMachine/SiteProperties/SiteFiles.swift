@@ -16,9 +16,11 @@ public struct SiteFiles: Sendable, Hashable {
 
     public var all: [HostFile] { network + [resolver, time, proxy].compactMap(\.self) }
 
-    /// - Parameter properties: Valid properties.
-    public init(_ properties: SiteProperties) {
-        network = NetworkdFiles(properties).all
+    /// - Parameters:
+    ///   - properties: Valid properties.
+    ///   - legacy: See ``SiteRecord/legacyNetwork(over:)``.
+    public init(_ properties: SiteProperties, legacy: SiteNetwork? = nil) {
+        network = NetworkdFiles(properties, legacy: legacy).all
         // The routing domain `~.` prefers these servers to those from DHCP.
         let domains = properties.searchDomains + (properties.nameservers.isEmpty ? [] : ["~."])
         let resolver = Self.setting("DNS", properties.nameservers) + Self.setting("Domains", domains)

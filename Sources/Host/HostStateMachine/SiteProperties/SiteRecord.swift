@@ -18,6 +18,8 @@ public struct SiteRecord: Sendable, Hashable {
     public var localOutcome = SiteOutcome()
     /// The host's address, if site properties have changed it from the configured one.
     public var address: String?
+    /// The `network` that an agent of 0.1.0 has confirmed; empty for that of the host's own user data.
+    private var legacyNetwork: SiteNetwork?
 
     public init() {}
 
@@ -30,6 +32,18 @@ public struct SiteRecord: Sendable, Hashable {
         isLocal = json["isLocal"]?.boolValue ?? false
         localOutcome = SiteOutcome(json: json["localOutcome"] ?? [:])
         address = json["address"]?.stringValue
+        legacyNetwork = json["legacyNetwork"].map { SiteNetwork(json: $0) }
+        if json["confirmed"] != nil, json["version"] == nil {
+            legacyNetwork = confirmed.laid(over: SiteProperties()).network
+        }
+    }
+
+    /// Returns the network that keeps the defaults of Corbel 0.1.0. Those of netplan may cut the host off, so they
+    /// apply only to another network, which gets a trial.
+    ///
+    /// - Parameter own: The properties in the host's own user data.
+    public func legacyNetwork(over own: SiteProperties) -> SiteNetwork? {
+        legacyNetwork.map { $0.links.isEmpty ? own.network : $0 }
     }
 
     /// Returns what the hub has to know.
@@ -49,6 +63,8 @@ public struct SiteRecord: Sendable, Hashable {
         json["joinedWith"] = joinedWith.json
         json["trial"] = trial?.json
         json["address"] = address.map { .string($0) }
+        json["legacyNetwork"] = legacyNetwork?.json
+        json["version"] = 2
         return json
     }
 }

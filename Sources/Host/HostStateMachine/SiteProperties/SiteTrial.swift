@@ -173,11 +173,12 @@ public struct SiteTrial: Sendable {
     /// Returns to the previous properties, which need no trial; `nil` unless they are those of the revision.
     private mutating func rollBack(to revision: String) -> [Action]? {
         guard let previous = record.previous, previous.id == revision else { return nil }
-        let change = SiteChange(from: record.confirmed, to: previous, over: own)
+        let change = SiteChange(from: record.confirmed, to: previous, over: own, legacy: legacyNetwork)
         (record.confirmed, record.previous, record.isLocal) = (previous, nil, false)
         return change.isEmpty ? [conclude(.applied, "")] : [.undo(change), conclude(.applied, ""), reconnection]
     }
 
+    private var legacyNetwork: SiteNetwork? { record.legacyNetwork(over: own) }
     private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
 
     private func assignment(with local: SiteProperties) -> SiteAssignment {
@@ -200,7 +201,7 @@ public struct SiteTrial: Sendable {
         if let refusal = refusal(of: assignment.overlay, isMember: isMember) {
             return [conclude(.refused, refusal)]
         }
-        let change = SiteChange(from: record.confirmed, to: assignment, over: own)
+        let change = SiteChange(from: record.confirmed, to: assignment, over: own, legacy: legacyNetwork)
         let keepsChoice = properties.nodeAddresses == record.confirmed.laid(over: own).nodeAddresses
         if change.isEmpty, keepsChoice { return confirm(assignment) }
         record.trial = assignment
@@ -312,7 +313,7 @@ public struct SiteTrial: Sendable {
 
     private mutating func undo(_ trial: SiteAssignment, because reason: String) -> [Action] {
         record.trial = nil
-        let change = SiteChange(from: trial, to: record.confirmed, over: own)
+        let change = SiteChange(from: trial, to: record.confirmed, over: own, legacy: legacyNetwork)
         // The connections from before the trial may have broken unnoticed.
         return [.undo(change), conclude(.rolledBack, reason), reconnection]
     }

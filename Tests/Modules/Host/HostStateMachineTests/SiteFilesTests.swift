@@ -133,6 +133,30 @@ struct SiteFilesTests {
         #expect(moved.cleanUps == [["address", "delete", "192.0.2.7/24", "dev", "a"]] && moved.restoredPorts == ["a"])
     }
 
+    @Test("A network of Corbel 0.1.0 gets netplan's defaults only in a trial", arguments: [true, false])
+    func keepsLegacyDefaults(isFromUserData: Bool) {
+        let site = SiteProperties(json: ["network": ["ethernets": ["e0": ["dhcp4": true]]]])
+        let own = isFromUserData ? site : SiteProperties()
+        var record = SiteRecord()
+        if !isFromUserData { record.confirmed.own = site }
+        #expect(SiteRecord(json: record.json).legacyNetwork(over: own) == nil)
+        record = SiteRecord(json: SiteRecord(json: ["confirmed": record.confirmed.json]).json)
+        func hasMetric(_ files: [HostFile]) -> Bool { files.contains { $0.text.contains("RouteMetric=100") } }
+        #expect(!hasMetric(SiteFiles(site, legacy: record.legacyNetwork(over: own)).all))
+
+        var edited = site
+        edited.json["network", "version"] = 2
+        var trial = SiteTrial(record, own: own, address: "192.0.2.11")
+        let events: [SiteTrial.Event] = [.edited(edited, isMember: false), .failed("no route")]
+        let metrics = events.flatMap { trial.handle($0, now: .zero) }.compactMap { action -> Bool? in
+            switch action {
+            case .apply(let change), .undo(let change): change.reloadsNetwork ? hasMetric(change.files) : nil
+            default: nil
+            }
+        }
+        #expect(metrics == [true, false])
+    }
+
     @Test("A parameter of another bond mode only warns")
     func warns() {
         var site = SiteProperties(json: ["network": Self.server])
