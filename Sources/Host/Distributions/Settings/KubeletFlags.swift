@@ -73,9 +73,8 @@ struct KubeletFlags {
         return result
     }
 
-    /// Checks an entry of `--node-labels`.
+    /// Checks an entry of `--node-labels`, which may lack a value.
     static func problems(ofLabel text: String, at path: String) -> [FieldError] {
-        guard text.contains("=") else { return [.invalid(path, .string(text), "a label must be KEY=VALUE")] }
         let (key, value) = split(text, at: "=")
         return LabelSyntax.problems(of: JSONValue([key: value]), at: path)
             + NodeLabels.problems(of: [key: value], at: path)

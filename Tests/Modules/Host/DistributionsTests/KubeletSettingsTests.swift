@@ -22,7 +22,7 @@ struct KubeletSettingsTests {
         "What kubelet refuses is an error of that argument",
         arguments: [
             ("node-labels", "shop=7,node.kubernetes.io/a=", true), ("node-labels", "node-role.kubernetes.io/a=", false),
-            ("node-labels", "shop", false), ("register-with-taints", "a=b:NoExecute", true),
+            ("node-labels", "shop", true), ("register-with-taints", "a=b:NoExecute", true),
             ("register-with-taints", "a:Never", false), ("max-pods", "-1", false),
             ("eviction-hard", "memory.available<5%", true), ("eviction-hard", "memory.free<5%", false),
         ])
