@@ -85,7 +85,7 @@ public struct FencingReconciler: Reconciler {
             return fence
         }
         guard cluster.fencing.isEnabled else { return nil }
-        let remaining = view.timeToReturn(within: .seconds(cluster.fencing.afterSeconds), now: now)
+        let remaining = view.timeToBoot(within: .seconds(cluster.fencing.afterSeconds), now: now)
         guard remaining <= .zero else {
             decision.requeue(after: remaining)
             return nil

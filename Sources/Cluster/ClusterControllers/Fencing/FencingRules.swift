@@ -45,7 +45,7 @@ struct FencingRules {
             host.isRebooting || !host.canTakeUpdateTask
                 || host.disruptions.contains(where: { $0.endsBoot && $0.phase == .returning })
         else { return false }
-        return view.timeToReturn(within: scope.returnTimeout, now: now) > .zero
+        return view.timeToBoot(within: scope.returnTimeout, now: now) > .zero
     }
 
     /// A host whose kubelet hangs may still vote. Without a quorum, nobody would switch it on again.

@@ -82,6 +82,15 @@ struct MachineView {
         return readinessSince(now: now)?.notBefore(update, now: now).nextCheck(of: limit, now: now) ?? .zero
     }
 
+    /// The same for a host that is not in maintenance, and may have been switched on only at the end of one.
+    func timeToBoot(within limit: Duration, now: Timestamp) -> Duration {
+        // The Machine's condition may lag behind the end of the maintenance.
+        let maintenance = machine.condition(.inMaintenance)
+        let end = maintenance?.status == .isTrue ? now : maintenance?.lastTransitionTime
+        let remaining = end.map { limit - (now - min($0, now)) } ?? .zero
+        return max(timeToReturn(within: limit, now: now), remaining)
+    }
+
     /// The node's readiness as the Machine shows it.
     var nodeCondition: Condition {
         let ready = node?.condition(.ready)

@@ -149,6 +149,22 @@ struct DisruptionRequestTests {
         #expect(world.edgeCluster.fences == [])
     }
 
+    @Test("A host that was off for its maintenance has time to boot before it is fenced")
+    func waitsAfterMaintenance() {
+        var world = TestWorld.running()
+        world.edit { $0.spec["fencing"] = ["enabled": true, "afterSeconds": 120] }
+        world.maintain("b")
+        world.run(rounds: 10)
+        world.powerOff("b")
+        let start = world.now
+        world.run(rounds: 200) { $0.now - start > .seconds(300) }
+        world.maintain("b", false)
+        let end = world.now
+        let isDue = { (world: TestWorld) in world.edgeCluster.waits.contains { $0.message.contains("no management") } }
+        world.run(rounds: 200, until: isDue)
+        #expect(isDue(world) && world.now - end >= .seconds(120), "\(world.now - end)")
+    }
+
     @Test("A node that somebody has left cordoned is a finding")
     func showsCordon() {
         var world = TestWorld.running()
