@@ -21,10 +21,10 @@ struct ClusterProblems {
         let isRunning = [.running, .updating].contains(cluster.phase)
         // Nothing is expected of a site that is shut down, unless its hosts are back and Kubernetes is not.
         let failsToStart = cluster.health?.findings.first?.reason == .kubernetesDown
-        if let shutdown = cluster.shutdown, !failsToStart, now < shutdown.alertsResumeAt {
+        if let shutdown = cluster.shutdown, now < Self.end(of: shutdown, failsToStart: failsToStart) {
             isReportCurrent = false
             isComplete = false
-            nextDeadline = shutdown.alertsResumeAt
+            nextDeadline = Self.end(of: shutdown, failsToStart: failsToStart)
             return
         }
         isReportCurrent = cluster.reportedHealth == nil
@@ -47,6 +47,8 @@ struct ClusterProblems {
             if let subject = finding.subject?.key, subject.kind == EdgeHost.groupKind, excused.contains(subject.name) {
                 continue
             }
+            // A pod with a local volume, or one of a workload with a pod on each host, waits for the excused host.
+            if finding.reason == .layerNotReady, finding.subject != nil, !excused.isEmpty { continue }
             add(name, finding.message, isCritical: finding.level == .red || finding.reason == .siteUnreachable)
         }
         guard isComplete else { return }
@@ -57,6 +59,13 @@ struct ClusterProblems {
             guard let name = check.name?.rawValue, found[name] == nil else { continue }
             add(name, "the check fails, along with too many others to list", isCritical: check.level == .red)
         }
+    }
+
+    /// Returns when a shutdown stops excusing problems. Some distributions stop Kubernetes minutes before the hosts.
+    private static func end(of shutdown: SiteShutdown, failsToStart: Bool) -> Timestamp {
+        guard failsToStart else { return shutdown.alertsResumeAt }
+        if shutdown.stage >= .controlPlane { return shutdown.startedAt }
+        return min(shutdown.latestStart(of: .starting) + Defaults.heartbeatTimeout, shutdown.alertsResumeAt)
     }
 
     /// Whether a problem that was not found is known to be gone. Without a current report, it is not.

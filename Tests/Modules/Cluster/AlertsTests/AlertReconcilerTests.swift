@@ -177,7 +177,9 @@ import Testing
         world.report(.siteUnreachable, .unknown, for: 3600)
         #expect(world.sent == [] && world.requeue == .seconds(3600))
         for _ in 1...2 { world.report(.siteUnreachable, .unknown, for: 3600) }
-        broken.report(.kubernetesDown, .red, for: 3600)
+        broken.report(.kubernetesDown, .red, for: 30)
+        #expect(broken.requeue == .seconds(30) + Defaults.heartbeatTimeout, "K3s stops before its hosts do")
+        for _ in 1...2 { broken.report(.kubernetesDown, .red, for: 3600) }
         #expect(world.sent.count == 1 && broken.sent.count == 1)
     }
 
