@@ -84,11 +84,13 @@ extension AgentHost {
             throw Self.refusal("\(error)")
         }
         if let blocker = (try? await plan())?.blockers.first { throw Self.refusal(blocker) }
-        guard let machine = await state.value.link?.machine, let owner = await state.value.link?.owner(),
-            !machine.disruptions.contains(where: { $0.phase == .granted }),
-            let members = try? await owner.client.list(HostMachine.self, namespace: owner.namespace),
-            members.contains(where: { $0.hostName != machine.hostName })
+        guard let machine = await state.value.link?.machine,
+            !machine.disruptions.contains(where: { $0.phase == .granted })
         else { return }
+        guard let owner = await state.value.link?.owner(),
+            let members = try? await owner.client.list(HostMachine.self, namespace: owner.namespace)
+        else { throw Self.refusal("it is not drained, and its cluster does not respond") }
+        guard members.contains(where: { $0.hostName != machine.hostName }) else { return }
         throw Self.refusal("it is not drained. Start its maintenance at the hub, or remove it from its pool")
     }
 

@@ -45,13 +45,17 @@ extension RunningContainer {
         mounts = metadata["Config", "mounts"]?.arrayValue?.compactMap { $0["host_path"]?.stringValue } ?? []
     }
 
+    /// Whether its pod has a volume of a CSI driver.
+    func usesVolume(among all: [RunningContainer]) -> Bool {
+        all.contains { $0.pod == pod && $0.mounts.contains { $0.contains("/kubernetes.io~csi/") } }
+    }
+
     /// Returns the stage of a shutdown that stops the container.
     ///
     /// - Parameter all: The containers of its host. A namespace with a node plugin serves the applications.
     func stage(among all: [RunningContainer]) -> SiteShutdown.Stage {
         if all.contains(where: { $0.pod == pod && $0.isLabelledStorage }) { return .storage }
-        let usesVolume = all.contains { $0.pod == pod && $0.mounts.contains { $0.contains("/kubernetes.io~csi/") } }
-        if usesVolume { return .applications }
+        if usesVolume(among: all) { return .applications }
         if namespace == "kube-system" { return .controlPlane }
         let paths = all.filter { $0.namespace == namespace }.flatMap(\.mounts)
         return paths.contains { path in Self.pluginDirectories.contains { path.contains($0) } }

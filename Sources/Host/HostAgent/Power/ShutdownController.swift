@@ -78,7 +78,15 @@ struct ShutdownController: Component {
                 let all = try await stopper.containers()
                 // An API server without etcd uses up any grace period.
                 let grace = stage == .controlPlane ? min(end - time.uptime, .seconds(10)) : end - time.uptime
-                try await stopper.stop(all.filter { !$0.isSandbox && $0.stage(among: all) <= stage }, within: grace)
+                var due = all.filter { !$0.isSandbox && $0.stage(among: all) <= stage }
+                // Storage that has a volume itself, such as an NFS server, stops before the storage below it.
+                let stacked = stage == .storage ? due.filter { $0.usesVolume(among: all) } : []
+                if !stacked.isEmpty {
+                    try await stopper.stop(stacked, within: grace / 2)
+                    try await stopper.unmountVolumes()
+                    due.removeAll(where: stacked.contains)
+                }
+                try await stopper.stop(due, within: min(grace, end - time.uptime))
                 if stage == .applications { try await stopper.unmountVolumes() }
             }
             logger.notice("finished a stage of the shutdown", metadata: ["stage": "\(stage.rawValue)"])
