@@ -70,7 +70,7 @@ struct LayerIndex: SnapshotIndex {
             manifests: layer.manifests, inventory: layer.inventory, map: layer.map, comparisons: comparisons)
         kinds.formUnion(layer.objects.map(\.key.kind) + layer.manifests.hooks.map(\.key.kind))
         kinds.formUnion(layer.inventory.entries.keys.map(\.kind))
-        if layer.readsClaims { kinds.insert(.volumeClaim) }
+        if layer.readsClaims { kinds.formUnion([.volumeClaim, LayerPlan.statefulSet]) }
         if let content = layer.content { blobs.insert(content) }
     }
 }

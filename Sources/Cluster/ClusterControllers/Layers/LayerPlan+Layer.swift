@@ -126,7 +126,8 @@ extension LayerPlan {
                 pruningBlocker =
                     missingContent ?? present.compactMap(\.missingContent).first
                     ?? unlistedWait(among: (isRemoved ? all : [self]).flatMap(\.dropped))
-                if pruningBlocker == nil { pruningBlocker = unlistedWait(among: [ObjectKey(.volumeClaim, name: "")]) }
+                let holders = [GroupKind.volumeClaim, LayerPlan.statefulSet].map { ObjectKey($0, name: "") }
+                if pruningBlocker == nil { pruningBlocker = unlistedWait(among: holders) }
             }
             if pruningBlocker == nil, !former.isEmpty { divideFormerObjects(beside: present, among: all) }
             // Another layer with the same hooks is the same chart under a new name, which must not be uninstalled.
@@ -141,7 +142,10 @@ extension LayerPlan {
         private mutating func divideFormerObjects(beside present: [Layer], among all: [Layer]) {
             // The claim of an ephemeral volume belongs to its pod, and is meant to go with it.
             let claims = snapshot.list(GroupKind.volumeClaim).filter { $0.controllerReference?.kind != "Pod" }
-            let owners = claims.flatMap(\.ownerReferences)
+            // An operator's resource owns its claims through a StatefulSet.
+            let direct = claims.flatMap(\.ownerReferences)
+            let sets = snapshot.list(LayerPlan.statefulSet).filter { set in direct.contains { $0.uid == set.uid } }
+            let owners = direct + sets.flatMap(\.ownerReferences)
             let stays = { [earlier] (object: Unstructured) -> Bool in
                 let definedKind = GroupKind(
                     object.spec["group"]?.stringValue ?? "", object.spec["names", "kind"]?.stringValue ?? "")

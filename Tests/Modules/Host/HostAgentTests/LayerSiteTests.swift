@@ -131,7 +131,7 @@ struct LayerSiteTests {
     func followsChart() async throws {
         let runner = makeRunner()
         let (hook, kept) = (Pod.key(namespace: target, name: "migrate"), ConfigMap.key(namespace: target, name: "keys"))
-        try await run(1, chart + [pool("b")])
+        try await run(1, chart + [pool("b"), pool("c")])
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await runner.run() }
             try await until { try await site.exists(hook) }
@@ -145,8 +145,12 @@ struct LayerSiteTests {
             try await site.delete(ObjectKey(Self.pool, name: "a"))
             try await until { await size("a") == 1 }
 
+            let claim = try await addVolume(ownedBy: "c")
             try await run(2, chart)
             try await until { await size("b") == nil }
+            #expect(await size("c") == 1, "its StatefulSet would take a volume with it")
+            try await patch(claim, ["metadata": ["ownerReferences": []]])
+            try await until { await size("c") == nil }
 
             try await run(3, nil)
             let inventory = ConfigMap.key(namespace: namespace, name: ObjectName.inventory("chart", of: "shop"))
@@ -185,6 +189,20 @@ extension LayerSiteTests {
             "replicas": 2, "selector": ["matchLabels": ["app": "db"]],
             "template": ["metadata": ["labels": ["app": "db"]], "spec": pod],
         ]
+    }
+
+    /// Does what an operator does for a pool. Returns the key of the claim.
+    private func addVolume(ownedBy pool: String) async throws -> ObjectKey {
+        let claim: JSONValue = ["accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]]]
+        var owner = try await site.get(ObjectKey(Self.pool, name: pool))
+        for var owned in [
+            workload("StatefulSet", workloadSpec), object("v1", "PersistentVolumeClaim", "db", spec: claim),
+        ] {
+            owned.namespace = namespace
+            owned.ownerReferences = [OwnerReference(to: owner, isController: true)]
+            owner = try await site.apply(owned, by: "operator")
+        }
+        return owner.key
     }
 
     private func secret(_ name: String, _ data: JSONValue) -> Unstructured {
