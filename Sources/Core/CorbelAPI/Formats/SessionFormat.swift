@@ -17,6 +17,7 @@ public struct SessionFormat: NestedObject {
         public let namespace = Field<String>("namespace", "changed: its namespace.")
         public let name = Field<String>("name", "changed: its name.")
         public let digest = Field<String>("digest", "keys: the digest of the hub's announcements.")
+        public let url = Field<String>("url", "url: where hosts should reach the hub from now on.")
         public let cluster = Field<String>("cluster", "connect: the cluster.")
         public let id = Field<String>("id", "connect, serve, dryRun: what the host responds to.")
         public let service = Field<Service>("service", "serve: what the user connects to.")
@@ -27,7 +28,7 @@ public struct SessionFormat: NestedObject {
     public init(json: JSONValue) { self.json = json }
 
     public enum MessageType: String, CaseIterable, FieldValue {
-        case hello, host, changed, resync, keys, connect, serve, dryRun
+        case hello, host, changed, resync, keys, url, connect, serve, dryRun
     }
 
     /// A user's request. Each description starts with the kinds of request that have the field.

@@ -49,9 +49,10 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let network = Field<NetworkSpec?>(
             "spec.network", "The address ranges and the API endpoint of the cluster.",
             .immediate(
-                "podCIDR serviceCIDR overlay.cidr controlPlaneEndpoint.host controlPlaneEndpoint.port "
+                "podCIDR serviceCIDR overlay.cidr "
                     + "dynamicDNS.server dynamicDNS.port dynamicDNS.zone dynamicDNS.ttlSeconds dynamicDNS.keyFrom.name",
-                because: "what hosts use of it is fixed once provisioning starts"))
+                because: "what hosts use of it is fixed once provisioning starts"),
+            .rolledOut(member: "controlPlaneEndpoint"))
         public let siteProperties = Field<SiteProperties>(
             "spec.site",
             "The proxy, CAs, time servers and DNS of the cluster's hosts. Interfaces are set on each EdgeHost.",
@@ -149,6 +150,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.settings",
             "The site properties, SSH keys and backup policy of the current revision, or of the latest one until there "
                 + "is a current one.", .hubToSite)
+        public let firstEndpoint = Field<APIEndpoint?>(
+            "status.firstEndpoint", "The endpoint with which the cluster was provisioned. It may have no host.",
+            .hubToSite)
         public let openUpdates = Field<[String]>(
             "status.openUpdates", "The unfinished ClusterUpdates. The site requests them by these names.", .omitEmpty,
             .hubToSite)

@@ -12,7 +12,7 @@ public struct NetworkSpec: NestedObject {
             "controlPlaneEndpoint",
             "The endpoint at which clients reach the API server, whichever hosts are up: a free address in the site's "
                 + "network, which the site's leader announces, or a name, which `dynamicDNS` may keep up to date. "
-                + "Cannot be updated once provisioning has started.")
+                + "A change takes two updates: the first adds the new endpoint, and the second removes the old one.")
         public let overlay = Field<NetworkOverlay?>(
             "overlay",
             "A VXLAN that keeps the hosts' addresses in the cluster stable when DHCP changes their own. Cannot be "
@@ -50,9 +50,23 @@ public struct APIEndpoint: NestedObject {
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// `host:port`, with brackets around an IPv6 address; `nil` without a host.
+    public var text: String? {
+        guard let host = self.host, !host.isEmpty else { return nil }
+        return "\(host.contains(":") ? "[\(host)]" : host):\(self.port)"
+    }
 }
 
 extension NetworkSpec {
+    /// `controlPlaneEndpoint` with all defaults, so that equal endpoints compare equal. It may have no host.
+    public var endpoint: APIEndpoint {
+        APIEndpoint {
+            $0.host = self.controlPlaneEndpoint?.host.flatMap { $0.isEmpty ? nil : $0 }
+            $0.port = self.controlPlaneEndpoint?.port ?? Defaults.apiServerPort
+        }
+    }
+
     /// The address ranges and the endpoint of the cluster, which its hosts reach without a proxy.
     public var ownNetworks: [String] {
         let ranges = "\(self.podCIDR),\(self.serviceCIDR)".split { $0 == "," || $0.isWhitespace }

@@ -18,6 +18,8 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     /// The agent changes kubelet's arguments, kube-proxy and the names in certificates, resizes volumes, and deletes
     /// only what a layer has created.
     case convergence = "Convergence"
+    /// The agent changes its cluster's endpoint, and the address of a member.
+    case renumbering = "Renumbering"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

@@ -23,6 +23,7 @@ public struct HostInventory: NestedObject {
         public let hubCAs = Field<[String]>(
             "hubCAs", "The SHA-256 of the last 8 CAs that the host trusts for the hub.", .count(0...8),
             .each(.length(0...64)), .omitEmpty)
+        public let hubURL = Field<String?>("hubURL", "The URL at which the host reaches the hub.", .length(0...300))
         public let imageKeys = Field<[String]>(
             "imageKeys", "The IDs of the keys, one of which has to sign an image. Empty if the host accepts any image.",
             .count(0...HostInventory.imageKeyLimit), .each(.length(0...64)))

@@ -13,6 +13,9 @@ public struct ClusterSettings: NestedObject {
         public let backup = Field<BackupPolicy>("backup", "`spec.backup` of the EdgeCluster.", .omitEmpty)
         public let caRotation = Field<CARotation>(
             "caRotation", "How far the revision takes the cluster toward `spec.caRotation`.", .omitEmpty)
+        public let endpoints = Field<ClusterEndpoints?>(
+            "endpoints", "The endpoints of the API server. Absent while the cluster has only its first one.",
+            .needs(.renumbering))
     }
 
     public static let fields = Fields()
@@ -57,6 +60,13 @@ public struct ClusterSettings: NestedObject {
 
     /// Returns the entry of a host; `nil` if the host has the properties that it joined with.
     public func host(_ name: String) -> Host? { self.hosts.first { $0.name == name } }
+
+    /// Whether a host has other `nodeAddresses` in `next`, and so may get another address.
+    public func changesNodeAddresses(of name: String, in next: ClusterSettings) -> Bool {
+        let (old, new) = (host(name), next.host(name))
+        return (old?.site ?? new?.joinedWith)?.properties.nodeAddresses
+            != (new?.site ?? old?.joinedWith)?.properties.nodeAddresses
+    }
 
     /// The entries of the Secret that all hosts together need.
     public var secretKeys: [String] { sharedKeys + self.hosts.compactMap { $0.site.credentials } }

@@ -86,7 +86,8 @@ extension SiteProperties {
 
     /// Returns the message for a member of a cluster that would lose its address.
     public static func fixedAddressRule(for address: String) -> String {
-        "a member of a cluster must keep its address, \(address); to change it, first remove the host from its pool"
+        "a member of a cluster must keep its address, \(address); to change it, put the new one into "
+            + "spec.site.nodeAddresses of its EdgeHost, or first remove the host from its pool"
     }
 }
 

@@ -100,6 +100,8 @@ public struct Finding: NestedObject {
         case fencingUnavailable = "FencingUnavailable"
         /// A host's address is that of the endpoint or of another host, or in the range of the pods or the services.
         case addressConflict = "AddressConflict"
+        /// A member gets another address, or cannot get one.
+        case addressChange = "AddressChange"
         /// While a host is drained, one of its pods fits on no other node.
         case podDoesNotFit = "PodDoesNotFit"
         /// A PodDisruptionBudget would refuse an eviction for as long as a drain lasts.

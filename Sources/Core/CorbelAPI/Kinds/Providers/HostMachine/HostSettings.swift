@@ -13,7 +13,7 @@ public struct HostSettings: NestedObject {
         public let labels = Field<[String: String]>("labels", "The labels that the node registers with.")
         public let taints = Field<[JSONValue]?>("taints", "Its taints; if unset, those of the distribution.")
         public let isFIPS = Field<Bool>("fips", "Whether the kernel must be in FIPS mode.", .omitEmpty)
-        public let network = Field<NetworkSpec?>("network", "The address ranges and the endpoint of the cluster.")
+        public let network = Field<NetworkSpec?>("network", "The cluster's address ranges and first endpoint.")
 
         // What the revision sets.
         public let revision = Field<String>("revision", "The name of the revision.")
@@ -28,6 +28,7 @@ public struct HostSettings: NestedObject {
             "ownSite", "The host's own site properties, with credentials; unset for those that it joined with.")
 
         public let caRotation = Field<CARotation>("caRotation", "Which CAs and keys the host uses.", .omitEmpty)
+        public let endpoints = Field<[APIEndpoint]>("endpoints", "What replaces the first endpoint.", .omitEmpty)
         public let access = Field<Access?>("access", "What limits the access that the revision gives.")
         public let repair = Field<String?>("repair", "The revision, if a repair has brought it.")
     }
@@ -79,7 +80,20 @@ public struct HostSettings: NestedObject {
         settings.site = given.site.completed(withCredentialsFrom: secret) ?? SiteProperties()
         settings.ownSite = given.host(host)?.site.completed(withCredentialsFrom: secret)
         settings.caRotation = given.caRotation
+        settings.endpoints = given.endpoints?.served ?? []
         return settings
+    }
+
+    /// The endpoints that the host serves, the newest first. There is at least one, but it may have no host.
+    public var servedEndpoints: [APIEndpoint] {
+        self.endpoints.isEmpty ? [(self.network ?? NetworkSpec()).endpoint] : self.endpoints
+    }
+
+    /// The address ranges and the endpoints of the cluster, which the host reaches without a proxy.
+    public var clusterNetworks: [String] {
+        var network = self.network ?? NetworkSpec()
+        network.controlPlaneEndpoint = servedEndpoints.first
+        return network.ownNetworks + servedEndpoints.dropFirst().compactMap { $0.host }
     }
 }
 
