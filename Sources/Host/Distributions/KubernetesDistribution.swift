@@ -86,6 +86,11 @@ public protocol KubernetesDistribution: Sendable {
     /// Renders a changed configuration of a control-plane host whose cluster has no API server, and gives its own time
     /// to start. Once that is ready, ``configure(_:restartsNode:)`` completes the change.
     func repair(_ node: NodeSpecification) throws -> [HostStep]
+    /// Whether a node can get another address, with ``prepareAddress(_:)``.
+    var changesAddresses: Bool { get }
+    /// Writes the files with which a node starts at the address of the specification. After a reboot,
+    /// ``configure(_:restartsNode:)`` completes the change.
+    func prepareAddress(_ node: NodeSpecification) throws -> [HostStep]
     /// Initializes a new cluster with this host as its first member.
     func initialize(_ node: NodeSpecification) throws -> [HostStep]
     /// Starts a restored cluster with this host as its only member. The host already has the datastore's data, and the
@@ -125,6 +130,12 @@ public protocol KubernetesDistribution: Sendable {
 
 extension KubernetesDistribution {
     public func regenerate(_: NodeCertificate) -> [HostStep]? { nil }
+
+    public var changesAddresses: Bool { false }
+
+    public func prepareAddress(_: NodeSpecification) throws -> [HostStep] {
+        throw StatusError(.invalid, "Corbel cannot change the address of a node of \(name)")
+    }
 
     public var rotatesCAs: Bool { false }
 

@@ -23,6 +23,8 @@ public struct NodeSpecification: Sendable, Hashable {
     /// The name or address at which clients reach the API server.
     public var endpointHost: String
     public var endpointPort: Int
+    /// The endpoint that ``endpointHost`` replaces, for as long as clients may use both.
+    public var formerEndpointHost: String?
     /// The port on 127.0.0.1 of the host's own balancer, which forwards to an API server that is up.
     public var balancerPort: Int
     public var podCIDR: String
@@ -88,6 +90,12 @@ public struct NodeSpecification: Sendable, Hashable {
 
     var runsAPIServer: Bool { role == .controlPlane && !isWitness }
 
+    /// The names and addresses at which clients reach the API server.
+    var endpointHosts: [String] { [endpointHost, formerEndpointHost].compactMap(\.self) }
+
+    /// ``address`` as the host of a URL.
+    var urlHost: String { address.contains(":") ? "[\(address)]" : address }
+
     /// The value of kubelet's `--node-ip`.
     var nodeIP: String { address + (secondAddress.map { ",\($0)" } ?? "") }
 
@@ -95,5 +103,5 @@ public struct NodeSpecification: Sendable, Hashable {
     var balancer: String { "127.0.0.1:\(balancerPort)" }
 
     /// The address of a control-plane host's own API server.
-    var localAPIServer: String { "\(address.contains(":") ? "[\(address)]" : address):\(Self.apiServerPort)" }
+    var localAPIServer: String { "\(urlHost):\(Self.apiServerPort)" }
 }

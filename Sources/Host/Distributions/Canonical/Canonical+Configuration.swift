@@ -83,7 +83,7 @@ extension Canonical {
     }
 
     func certificateNames(_ node: NodeSpecification) -> [String] {
-        (node.config["extra-sans"]?.stringList ?? []) + [node.endpointHost]
+        (node.config["extra-sans"]?.stringList ?? []) + node.endpointHosts
     }
 
     /// Of the built-in features, only DNS is on by default. Corbel deletes Nodes, resets hosts and orders upgrades.

@@ -9,8 +9,9 @@ extension Kubeadm {
     /// Each has a file with the settings that are in effect. It is empty while they change, so that an interrupted
     /// change is repeated, forward or back.
     enum Part: String {
-        case etcd, certificates
+        case address, etcd, certificates
         case kubeProxy = "kube-proxy"
+        case coreDNS = "coredns"
     }
 
     private static let scratch = stateDirectory + "/scratch"
@@ -23,6 +24,7 @@ extension Kubeadm {
         let cluster = values.clusterConfiguration
         let settings: [JSONValue?] =
             switch part {
+            case .address: [.string(node.address)]
             case .etcd:
                 [cluster["etcd"], cluster["imageRepository"], cluster["featureGates"], .string(values.initPatches)]
             case .certificates:
@@ -30,6 +32,7 @@ extension Kubeadm {
                     JSONValue(KubeadmConfiguration(node: node, values: values).certificateNames),
                     cluster["etcd", "local", "serverCertSANs"], cluster["etcd", "local", "peerCertSANs"],
                 ]
+            case .coreDNS: [.bool(installsCoreDNS(values))]
             case .kubeProxy: [values.kubeProxyConfiguration, .bool(installsKubeProxy(values: node.values))]
             }
         let text = JSONValue.array(settings.map { $0 ?? .null }).encodedText + "\n"
@@ -149,6 +152,7 @@ extension Kubeadm {
     /// `kubeadm upgrade`, which changes its version only after that of the last API server.
     func configureKubeProxy(_ node: NodeSpecification) throws -> [HostStep] {
         let script = """
+            \(install("kube-proxy", unless: "daemonset/kube-proxy"))
             kubeadm init phase addon kube-proxy --print-manifest --config \(Self.configurationPath) |
                 kubectl --kubeconfig=\(layout.adminKubeconfig) apply --server-side --force-conflicts \
             --field-manager=kubeadm --selector=app=kube-proxy --filename=-
@@ -164,5 +168,30 @@ extension Kubeadm {
         steps.append(HostStep("replace this node's kube-proxy", .run(delete, timeout: Self.stepTimeout)))
         let all = try (installsKubeProxy(values: node.values) ? steps : []) + [confirm(.kubeProxy, node)]
         return all.skipped(if: [.fileIs(try record(of: .kubeProxy, node))])
+    }
+
+    /// Installs CoreDNS if the values have turned it on.
+    func installCoreDNS(_ node: NodeSpecification) throws -> [HostStep] {
+        guard node.runsAPIServer else { return [] }
+        let record = try record(of: .coreDNS, node)
+        let script = install("coredns", unless: "deployment/coredns")
+        let step = HostStep("install CoreDNS", .shell(script, timeout: Self.stepTimeout))
+        let steps = try (installsCoreDNS(KubeadmValues(node)) ? [step] : []) + [confirm(.coreDNS, node)]
+        return steps.skipped(if: [.fileIs(record)])
+    }
+
+    private func installsCoreDNS(_ values: KubeadmValues) -> Bool {
+        let skipped = values.initConfiguration["skipPhases"]?.stringList ?? []
+        return values.clusterConfiguration["dns", "disabled"] != true
+            && !skipped.contains { $0 == "addon" || $0 == "addon/coredns" }
+    }
+
+    /// Returns a script that installs an add-on, which `kubeadm upgrade` skips in a cluster that lacks it.
+    private func install(_ addOn: String, unless workload: String) -> String {
+        """
+        set -e
+        found=$(kubectl --kubeconfig=\(layout.adminKubeconfig) get -n kube-system \(workload) --ignore-not-found)
+        [ -n "$found" ] || kubeadm init phase addon \(addOn) --config \(Self.configurationPath)
+        """
     }
 }

@@ -38,8 +38,8 @@ extension Kubeadm {
         // upgrade.
         let hasTargetVersion = HostCondition.hasVersion(program: "kubelet", version: node.kubernetesVersion)
         let steps =
-            try apply(node, by: reconfigure(node), restartsNode: restartsNode)
-            + configureKubeProxy(node)
+            try changeAddress(node) + apply(node, by: reconfigure(node), restartsNode: restartsNode)
+            + configureKubeProxy(node) + installCoreDNS(node)
         return try files(node)
             + steps.map { step in
                 var step = step
@@ -232,7 +232,9 @@ extension Kubeadm {
         let parts = try (node.role == .controlPlane ? [Part.etcd, .certificates] : []).map { try confirm($0, node) }
         let record = HostStep("record that the configuration is applied", .writeFile(try applied(node)))
         return try ([sync] + parts + [record]).skipped(if: [.fileExists(Self.appliedPath)])
-            + (node.role == .controlPlane ? [Part.etcd, .kubeProxy] : [.kubeProxy]).map { try adopt($0, node) }
+            + (node.runsAPIServer ? [Part.address, .kubeProxy, .coreDNS] : [.address, .kubeProxy]).map {
+                try adopt($0, node)
+            }
     }
 
     /// Comes before any step that changes the node. It needs neither kubelet nor an API server.
@@ -245,7 +247,7 @@ extension Kubeadm {
     /// kubeadm does not sync what it writes.
     var sync: HostStep { HostStep("sync the disk", .run(["sync"], timeout: Self.stepTimeout), mayFail: true) }
 
-    private var clearApplied: HostStep {
+    var clearApplied: HostStep {
         HostStep("record that the configuration is changing", .remove(path: Self.appliedPath))
     }
 }

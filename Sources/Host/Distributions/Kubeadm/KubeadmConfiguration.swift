@@ -76,7 +76,7 @@ struct KubeadmConfiguration {
     /// The names in the API server's certificate. Every host reaches it through its own balancer on loopback.
     var certificateNames: [String] {
         let given = values.clusterConfiguration["apiServer", "certSANs"]?.arrayValue?.compactMap(\.stringValue) ?? []
-        return Set(given + [node.endpointHost, node.address, "localhost", "127.0.0.1"]).sorted()
+        return Set(given + node.endpointHosts + [node.address, "localhost", "127.0.0.1"]).sorted()
     }
 
     private var initConfiguration: JSONValue {

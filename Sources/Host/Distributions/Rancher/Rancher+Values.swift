@@ -79,7 +79,7 @@ extension Rancher {
         config["node-name"] = .string(node.nodeName)
         config["node-ip"] = .string(node.nodeIP)
         let lists = [
-            "tls-san": [node.endpointHost], "node-label": node.labelArguments, "node-taint": node.taintArguments,
+            "tls-san": node.endpointHosts, "node-label": node.labelArguments, "node-taint": node.taintArguments,
         ]
         for (key, own) in lists where !own.isEmpty { config[key] = JSONValue(Self.list(config[key]) + own) }
         var arguments = defaultArguments(of: node)

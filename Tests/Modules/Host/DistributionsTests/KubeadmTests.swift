@@ -37,7 +37,7 @@ struct KubeadmTests {
 
     /// Leaves out the scratch directory and the records of parts, which `KubeadmStepsTests` covers.
     private func commands(_ steps: [HostStep]) -> [String] {
-        lines(steps).filter { !$0.contains(/scratch|dryrun|(etcd|certificates|kube-proxy)-applied/) }
+        lines(steps).filter { !$0.contains(/scratch|dryrun|(address|etcd|certificates|kube-proxy|coredns)-applied/) }
     }
 
     private func lines(_ steps: [HostStep]) -> [String] {
@@ -58,9 +58,16 @@ struct KubeadmTests {
         }
     }
 
+    /// Returns the steps that configure a node which keeps its address.
+    private func configure(_ node: NodeSpecification, restartsNode: Bool = false) throws -> [HostStep] {
+        try Kubeadm().configure(node, restartsNode: restartsNode).filter { step in
+            !step.onlyIf.contains { $0.summary.contains("address-applied") }
+        }
+    }
+
     /// Returns the steps that run if etcd's settings have changed, or if they have not.
     private func configure(_ node: NodeSpecification, changesEtcd: Bool) throws -> [HostStep] {
-        try Kubeadm().configure(node).filter { step in
+        try configure(node).filter { step in
             !(changesEtcd ? step.onlyIf : step.unless).contains { $0.summary.contains("etcd-applied") }
         }
     }
@@ -111,7 +118,7 @@ struct KubeadmTests {
         let earlier = try Kubeadm().configuration(Self.node(role)).text.replacing(
             /\{\s*"name": "(shutdown-watch|hostname-override)[^}]*\},\s*/, with: "")
         let record = HostFile(path: "/etc/kubernetes/corbel/kubeadm-applied.json", text: earlier, mode: 0o600)
-        let due = try Kubeadm().configure(Self.node(role)).filter { !$0.unless.contains(.fileIs(record)) }
+        let due = try configure(Self.node(role)).filter { !$0.unless.contains(.fileIs(record)) }
         #expect(!earlier.contains("shutdown-watch"))
         #expect(commands(due).filter { $0.hasPrefix("kubeadm upgrade") || $0.hasPrefix("remove") } == [])
     }
@@ -408,10 +415,22 @@ struct KubeadmTests {
         #expect(restore.contains("DirAvailable") == (errors.last != "all"))
     }
 
+    @Test("A node gets another address without an API server, and tells etcd before anything waits for one")
+    func changesAddress() throws {
+        let node = Self.node { $0.address = "fd00::21" }
+        let record = HostFile(
+            path: "/etc/kubernetes/corbel/address-applied.json", text: "[\"fd00::21\"]\n", mode: 0o600)
+        #expect(!lines(try Kubeadm().prepareAddress(node)).contains { $0.hasPrefix("wait") })
+        let steps = try Kubeadm().configure(node)
+        let update = try #require(lines(steps).firstIndex { $0.contains("--peer-urls='https://[fd00::21]:2380'") })
+        #expect(!lines(steps).prefix(update).contains { $0.hasPrefix("wait") })
+        #expect(steps[update].unless == [.fileIs(record)] && steps[update].onlyIf.contains(.fileExists(record.path)))
+    }
+
     @Test("A changed configuration restarts kubelet unless the caller does so", arguments: [true, false])
     func restartsNode(_ restarts: Bool) throws {
         for role in [HostPool.Role.controlPlane, .worker] {
-            let steps = try Kubeadm().configure(Self.node(role), restartsNode: restarts)
+            let steps = try configure(Self.node(role), restartsNode: restarts)
             let restart = steps.first { $0.name == "restart kubelet" }
             #expect((restart != nil) == restarts)
             #expect(restart?.unless.isEmpty != true, "kubelet keeps running if nothing has changed")
