@@ -20,12 +20,31 @@ public struct AssignedHubStore: Sendable {
     }
 
     private var path: String { host.dataDirectory + "/identity/hub.json" }
+    private var urlPath: String { host.dataDirectory + "/identity/hub-url.json" }
     var caPath: String { host.dataDirectory + "/identity/hub-ca.pem" }
 
     /// - Throws: A `StatusError` if the agent could not start with this assignment.
     public func save(_ hub: HubAssignment) async throws {
         _ = try Self.parse(hub.json.encoded)
         try await files.writeDurably(path, hub.json.encoded, mode: 0o600)
+    }
+
+    /// Saves another URL of the same hub. It applies until a move or an edit of the configuration gives the host
+    /// another URL than the one that it replaces.
+    public func save(url: String, logger: Logger) async throws {
+        let known = try? await announcedURL(logger: logger)
+        let replaced = known.flatMap { $0.url == host.hubURL ? $0.replaced : nil } ?? host.hubURL
+        let json: JSONValue = ["url": .string(url), "replaces": .string(replaced)]
+        try await files.writeDurably(urlPath, json.encoded, mode: 0o600)
+    }
+
+    /// Returns `nil` if the hub has never announced a URL.
+    func announcedURL(logger: Logger) async throws -> (url: String, replaced: String)? {
+        let file = RecoverableFile(urlPath, files: files)
+        guard try await file.exists() else { return nil }
+        let content = try await file.read(limit: Self.limit, logger: logger) { _ = try JSONValue(parsing: $0) }
+        let json = try JSONValue(parsing: content)
+        return json["url"]?.stringValue.map { ($0, json["replaces"]?.stringValue ?? "") }
     }
 
     /// Returns `nil` if the host has never moved.
@@ -38,7 +57,7 @@ public struct AssignedHubStore: Sendable {
     /// Forgets the hub and its keys, so that the one in the configuration counts again.
     public func remove() async throws {
         let revisionKey = HostIdentityStore(directory: host.dataDirectory, files: files).revisionKeyPath
-        for file in [caPath, revisionKey, path] { try await RecoverableFile(file, files: files).remove() }
+        for file in [urlPath, caPath, revisionKey, path] { try await RecoverableFile(file, files: files).remove() }
     }
 
     private static func parse(_ content: [UInt8]) throws -> HubAssignment {
@@ -87,8 +106,18 @@ public struct AssignedHubStore: Sendable {
 
 extension AgentConfiguration {
     /// Returns the configuration with the hub that the host's cluster has moved to, if any, and completes that change.
+    /// The hub has the URL that it has last announced.
     public func withAssignedHub(files: any FileStore, logger: Logger) async throws -> AgentConfiguration {
         let store = AssignedHubStore(host: self, files: files)
+        var current = try await withMove(in: store, logger: logger)
+        // With a damaged file, the earlier URL is the best that is left.
+        if let announced = try? await store.announcedURL(logger: logger), announced.replaced == current.hubURL {
+            current.hubURL = announced.url
+        }
+        return current
+    }
+
+    private func withMove(in store: AssignedHubStore, logger: Logger) async throws -> AgentConfiguration {
         guard let hub = try await store.load(logger: logger) else { return self }
         try await store.install(hub)
         var current = self

@@ -55,6 +55,8 @@ public struct RegistrationHandler: RequestHandler {
     private let awaited: AwaitedHosts
     /// The digest of the hub's announcements of new keys; `nil` if it has made none.
     public var keyAnnouncements: String?
+    /// The URL that all hosts should use for the hub; `nil` if each keeps its own.
+    public var hostURL: String?
     /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
     private let tokenAccess = AsyncSemaphore(width: 1)
     /// Limits concurrent searches through all namespaces. Each costs a read for every namespace, and any client

@@ -15,6 +15,8 @@ public enum HubMessage: Sendable, Hashable {
     case resync
     /// The hub has announced new keys. ``caPath`` has the list of announcements with this digest.
     case keys(digest: String)
+    /// Hosts should reach the hub at this URL from now on.
+    case url(String)
     /// A user waits for a connection to the API server of the host's cluster.
     case connect(cluster: String, id: String)
     /// A user waits for a connection to a service of this host.
@@ -51,6 +53,7 @@ public enum HubMessage: Sendable, Hashable {
             self = .changed(key, resourceVersion: sent.resourceVersion)
         case .resync: self = .resync
         case .keys: self = .keys(digest: sent.digest)
+        case .url: self = .url(sent.url)
         case .connect: self = .connect(cluster: sent.cluster, id: sent.id)
         case .serve:
             guard let service = try? HostService(json: sent.service.json) else { return nil }
@@ -79,6 +82,9 @@ public enum HubMessage: Sendable, Hashable {
         case .keys(let digest):
             sent.type = .keys
             sent.digest = digest
+        case .url(let url):
+            sent.type = .url
+            sent.url = url
         case .connect(let cluster, let id):
             sent.type = .connect
             sent.cluster = cluster

@@ -49,6 +49,8 @@ struct InventoryReporter: Component {
         }
         let cas = hub.session.value.hubCAs
         inventory?.patch.inventory.hubCAs = cas
+        let url = hub.url
+        inventory?.patch.inventory.hubURL = url
         let encryption = try? await record.encryption()
         inventory?.patch.inventory.encryption = encryption
         // A damaged key must not hold up the report. The next download names that key.

@@ -21,7 +21,7 @@ struct SiteRequests: Sendable {
         // A burst of other messages must not push a request out of the queue.
         switch message {
         case .connect, .serve, .dryRun: queue.continuation.yield(message)
-        case .hello, .host, .changed, .resync, .keys: break
+        case .hello, .host, .changed, .resync, .keys, .url: break
         }
     }
 
@@ -44,7 +44,7 @@ struct SiteRequests: Sendable {
         case .connect(let cluster, let id): await connections?.serve(cluster: cluster, id: id)
         case .serve(let service, let id): await connections?.serve(service, id: id)
         case .dryRun(let id): await dryRunner.perform(id: id)
-        case .hello, .host, .changed, .resync, .keys: break
+        case .hello, .host, .changed, .resync, .keys, .url: break
         }
     }
 }

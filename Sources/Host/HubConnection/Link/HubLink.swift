@@ -392,6 +392,18 @@ public actor HubLink {
         }
     }
 
+    /// Sends a heartbeat to another URL of the hub, over a new connection.
+    ///
+    /// - Throws: ``StatusError`` unless the server there has a certificate of the hub's CA, and accepts this host.
+    public func confirmHub(at other: String) async throws {
+        guard let server = ServerURL(root: other), server.isHTTPS, server.credentials == nil else {
+            throw StatusError(.invalid, "it must be https://HOST:PORT")
+        }
+        var identity = try await self.identity(trusting: caBundle()).routed(to: server.host, by: site)
+        identity.sharesConnections = false
+        try await sendHeartbeat(to: other, through: try makeHTTPClient(identity), timeout: .seconds(30))
+    }
+
     /// Returns the content of the host's task for site properties; `nil` if it has none.
     public func siteAssignment() async throws -> SiteAssignment? {
         try await post("site", [:], through: httpClient())["assignment"].map { SiteAssignment(json: $0) }
@@ -485,8 +497,9 @@ public actor HubLink {
 
     func sendHeartbeat() async throws { try await sendHeartbeat(through: registeredHTTPClient, timeout: .seconds(30)) }
 
-    private func sendHeartbeat(through client: any HTTPClient, timeout: Duration) async throws {
-        let request = HTTPRequest("POST", url + HubMessage.heartbeatPath, timeout: timeout)
+    private func sendHeartbeat(to other: String? = nil, through client: any HTTPClient, timeout: Duration) async throws
+    {
+        let request = HTTPRequest("POST", (other ?? url) + HubMessage.heartbeatPath, timeout: timeout)
         let response = try await client.send(request, limit: 1 << 16)
         guard (200..<300).contains(response.status) else { throw response.error(from: request.url) }
         heartbeatTime = HubTime(dateOf: response, uptime: time.uptime)

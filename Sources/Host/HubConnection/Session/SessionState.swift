@@ -15,6 +15,8 @@ public struct SessionState: Sendable {
     public var instructions: HostInstructions?
     /// The digest of the hub's announcements of new keys; `nil` if it has made none.
     var keyAnnouncements: String?
+    /// The URL at which the hub wants to be reached; `nil` if it has named none in this session.
+    public var announcedURL: String?
     /// The SHA-256 of each CA that the host trusts for the hub.
     public var hubCAs: [String] = []
     public var cache = HubCache()
@@ -25,13 +27,16 @@ public struct SessionState: Sendable {
     /// - Parameter host: The key of the host's EdgeHost.
     mutating func receive(_ message: HubMessage, host: ObjectKey) {
         switch message {
-        case .hello(_, _, let outdated): cache.resume(outdated: outdated)
+        case .hello(_, _, let outdated):
+            cache.resume(outdated: outdated)
+            announcedURL = nil
         case .resync: cache.invalidateAll(hasSession: true)
         case .host(let new):
             (failure, instructions) = (nil, new)
             cache.record(new.resourceVersion, of: host)
         case .changed(let key, let version): cache.record(version, of: key)
         case .keys(let digest): keyAnnouncements = digest
+        case .url(let url): announcedURL = url
         case .connect, .serve, .dryRun: break
         }
     }

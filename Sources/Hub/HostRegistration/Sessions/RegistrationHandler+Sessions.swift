@@ -26,6 +26,7 @@ extension RegistrationHandler {
             writer.whenDisconnected(session.end)
             try await writer.write([hello.line])
             if let keyAnnouncements { try await writer.write([HubMessage.keys(digest: keyAnnouncements).line]) }
+            if let hostURL { try await writer.write([HubMessage.url(hostURL).line]) }
             for await message in session.messages { try await writer.write([message.line]) }
         }
     }

@@ -2,6 +2,7 @@ import Administration
 import Components
 import CorbelAPI
 import Effects
+import HubRegistry
 import HubStorage
 import Registry
 import ResourceClient
@@ -34,6 +35,14 @@ struct HubInspector: Sendable {
         for failure in runtime.failures { status.warnings["component \(failure.name)"] = failure.message }
         // Counting needs the store, whose failure the status has to report.
         guard status.isReady else { return status }
+        if let url = configuration.hostURL {
+            let behind = try await client.list(EdgeHost.self)
+                .filter { $0.publicKeyDigest != nil && !$0.isRevoked && $0.inventory.hubURL != url }
+                .map { "\($0.namespace)/\($0.name)" }
+            if !behind.isEmpty {
+                status.warnings["host URL"] = "keep the hub's earlier names: \(url) is not used by \(behind.abridged)"
+            }
+        }
         let tenants = try await client.list(Tenant.self)
         var counts = ["tenants": tenants.count]
         for limit in Tenant.Limit.allCases where limit.definition != nil {

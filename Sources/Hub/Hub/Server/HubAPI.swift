@@ -115,6 +115,7 @@ struct HubAPI: Sendable {
             budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, sessions: hub.sessions,
             authorizer: hub.access.hosts, keys: HostKeyClaims(store: hub.store, client: client))
         registration.keyAnnouncements = KeyAnnouncement.digest(of: hub.keys.rotation.announcements)
+        registration.hostURL = hub.environment.configuration.hostURL
         // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
         let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)
         let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)

@@ -22,6 +22,8 @@ public struct HubConfiguration: Sendable {
     /// Where the other hubs of the store reach this one; `nil` for the listen address, with the machine's host name in
     /// place of a wildcard.
     public var advertisedAddress: SocketEndpoint?
+    /// The URL that the hub tells its hosts to use; `nil` if each keeps the one that it was installed with.
+    public var hostURL: String?
     /// The EdgeHost on which this hub runs, with local management; `nil` if it runs on none of its hosts.
     public var ownHost: String?
     /// The PEM file with the key of etcd's CA, which such a hub passes to the hosts that join it.

@@ -103,6 +103,13 @@ struct Serve: AsyncParsableCommand, Sendable {
             """)
     var alternativeNames: [String] = []
 
+    @Option(
+        name: .customLong("host-url"),
+        help: ArgumentHelp(
+            "A new URL of the hub, with a name from --tls-san. Each host switches once it reaches the hub there.",
+            valueName: "url"))
+    var hostURL: String?
+
     @OptionGroup var oidc: OIDCOptions
 
     @Option(
@@ -181,7 +188,19 @@ struct Serve: AsyncParsableCommand, Sendable {
         return address
     }
 
+    private func validateHostURL() throws {
+        guard let hostURL else { return }
+        guard let url = ServerURL(root: hostURL), url.isHTTPS, url.credentials == nil, !hostURL.hasSuffix("/") else {
+            throw ValidationError("--host-url: \(hostURL) is not a URL such as https://hub.example.com:7443")
+        }
+        guard alternativeNames.contains(url.host) else {
+            throw ValidationError(
+                "--host-url: \(url.host) is not in --tls-san; pass that for the new name, and for each earlier one")
+        }
+    }
+
     func validate() throws {
+        try validateHostURL()
         guard Self.heartbeatTimeouts.contains(heartbeatTimeout.duration) else {
             throw ValidationError("--heartbeat-timeout: \(heartbeatTimeout) is not between 1s and 7d")
         }
@@ -235,6 +254,7 @@ struct Serve: AsyncParsableCommand, Sendable {
             dataDirectory: context.absolute(dataDirectory), host: address.host, port: address.port,
             alternativeNames: alternativeNames, version: CorbelVersion.current)
         configuration.heartbeatTimeout = heartbeatTimeout.duration
+        configuration.hostURL = hostURL
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
         configuration.advertisedAddress = try advertisedEndpoint()
         configuration.ownHost = ownHost
