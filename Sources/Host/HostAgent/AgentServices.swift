@@ -200,7 +200,8 @@ struct AgentServices: Sendable {
                 lacksQuorum: {
                     let membership = try? await effects.datastore(at: configuration.address).membership()
                     return membership.map { $0.leader == nil } ?? false
-                }),
+                },
+                served: { [record] in try await record.settings()?.last?.servedEndpoints ?? [] }),
             layerContent: { [cache] in try await cache.layerContent($0) }, runtime: runtime, logger: logger)
         let routes = FallbackRouteController(effects: effects) { [settings] in try await settings.nodeAddresses() }
         let own: [any Component] = [
@@ -244,6 +245,8 @@ struct AgentServices: Sendable {
             HubKeysController(hub: hub),
             RecoveryKeyReporter(record: record, hub: hub, configuration: configuration, commands: effects.commands),
             Service("site requests", requests.run), InstanceReporter(namespace: registration.namespace, access: access),
+            HubURLController(
+                configuration: configuration, hub: hub, files: effects.files, logger: logger, shutdown: shutdown),
             HubMoveController(
                 configuration: configuration, registration: registration, access: access, logger: logger,
                 shutdown: shutdown),

@@ -191,7 +191,11 @@ public struct ActionExecutor: Sendable {
         guard let node = try await settings.node(for: state, isExact: occasion != .start) else { return }
         // First, so that a rollback returns to the previous stages even if the rest fails because of the new ones.
         try await stages.propose(node.stages)
+        if case .task = occasion { try await confirmEndpointIsFree(node.specification) }
         try await applySite(of: node, at: occasion)
+        if let address = await trials.store.record().address, address != configuration.address {
+            return try await prepareReboot(of: node, at: address)
+        }
         try await kubernetes.activate(imageOf: state)
         // A new OS image must not leave FIPS mode. In agent mode, no rollback could bring it back.
         if occasion != .start, node.requiresFIPS, state.osImage != AgentMode.systemURI { try await confirmFIPSMode() }
@@ -240,13 +244,49 @@ public struct ActionExecutor: Sendable {
             .unavailable, node.credentialProblem ?? "the site's leader has not published the keys of \(point.text) yet")
     }
 
+    /// Lets a member start at another address. The agent applies its other settings when it starts there.
+    private func prepareReboot(of node: NodeSettings, at address: String) async throws {
+        // A start takes no step of a rotation.
+        if let plan = try await rotationPlan(of: node, isRequired: true), try await steps.isDue(anyOf: plan.first) {
+            throw HostFailure(.siteFailed, "the host's address cannot change in the same update as its CAs")
+        }
+        var moved = node.specification
+        moved.address = address
+        // Requests on the leader's open connection hang while its datastore member restarts.
+        try await handover?.handOver(stayingOutFor: .seconds(60)) {}
+        try await steps.run(node.distribution.prepareAddress(moved))
+    }
+
+    /// The leader would not acquire a new virtual IP that another device has, and the next update removes the old one.
+    private func confirmEndpointIsFree(_ node: NodeSpecification) async throws {
+        let servers = await site.directory.servers().map(\.host)
+        guard node.role == .controlPlane, let former = node.formerEndpointHost, former != node.endpointHost,
+            IPAddress(node.endpointHost) != nil, !servers.contains(node.endpointHost)
+        else { return }
+        let own = HeldAddress(ownAddress: configuration.address, effects: effects, logger: logger)
+        guard let conflict = await own.conflict(for: node.endpointHost, besides: servers) else { return }
+        throw HostFailure(
+            .siteFailed,
+            "the endpoint \(node.endpointHost) is not free: \(conflict); give a load balancer by its DNS name")
+    }
+
     private func applySite(of node: NodeSettings, at occasion: ConfigurationOccasion) async throws {
-        guard let revision = node.site else { return }
+        guard var revision = node.site else { return }
+        // A change of `nodeAddresses` is a task of the type Reboot, unless more changes with it.
+        revision.mayChangeAddress = occasion == .task(restartsNode: false) && node.distribution.changesAddresses
         guard occasion != .start else {
             _ = try await trials.handle(.resumed(revision: revision.name))
             return
         }
-        let apply: @Sendable () async throws -> Void = { [trials, site] in
+        let stored = await trials.store.record()
+        // Once the host has returned to its previous address, the check before its reboot cannot reach its member.
+        if stored.previousAddress != nil, stored.previous?.id == revision.name,
+            node.specification.role == .controlPlane,
+            let blocker = try await datastore.downtimeCheck(of: configuration.name).blocker
+        {
+            throw blocker
+        }
+        let apply: @Sendable () async throws -> Void = { [trials, site, revision] in
             // While the site's link is down, a wrong proxy would pass on every host.
             try await trials.apply(revision) { await HubProbe(access: site).neighbourReachesHub() == true }
         }

@@ -75,7 +75,7 @@ struct SettingsReader: Sendable {
         guard own != nil else { return node }
         node.site = SiteTrial.Revision(
             name: state.revision, shared: settings.site, own: settings.ownSite,
-            clusterNetworks: (settings.network ?? NetworkSpec()).ownNetworks)
+            clusterNetworks: settings.clusterNetworks)
         var next = history
         next.record(settings, of: state.revision)
         do {
@@ -248,13 +248,14 @@ struct SettingsReader: Sendable {
             throw HostFailure(.invalid, "a witness needs kubeadm, but the distribution is \(distribution.name)")
         }
         let network = settings.network ?? NetworkSpec()
-        let endpoint = network.controlPlaneEndpoint ?? APIEndpoint()
+        let endpoint = settings.servedEndpoints[0]
         var specification = NodeSpecification(
             clusterName: settings.cluster, nodeName: configuration.name, address: configuration.address,
             role: settings.role ?? .worker, kubernetesVersion: kubernetesVersion,
             endpointHost: endpoint.host ?? "127.0.0.1", endpointPort: endpoint.port,
             balancerPort: configuration.balancerPort, podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR,
             labels: settings.labels, taints: settings.taints, hostCA: hostCA, values: settings.values)
+        specification.formerEndpointHost = settings.servedEndpoints.dropFirst().first?.host
         specification.isWitness = settings.isWitness
         specification.isFirst = settings.mode == .initialize
         // One entry may have several lines.

@@ -22,17 +22,21 @@ public enum EndpointPolicy {
         case missedRenewal
     }
 
-    /// Returns the address that a leader has to hold; `nil` for a DNS name or the address of a host.
+    /// Returns the endpoints that a leader has to hold: neither DNS names nor the addresses of hosts.
     ///
     /// - Parameter hosts: The addresses of this host and of the site's API servers.
-    public static func address(of cluster: EdgeCluster?, hosts: [String]) -> String? {
-        guard let host = cluster?.network?.controlPlaneEndpoint?.host, let address = IPAddress(host) else { return nil }
-        return hosts.contains { IPAddress($0) == address } ? nil : host
+    public static func virtual(among endpoints: [APIEndpoint], hosts: [String]) -> [APIEndpoint] {
+        endpoints.filter { endpoint in
+            guard let address = IPAddress(endpoint.host ?? "") else { return false }
+            return !hosts.contains { IPAddress($0) == address }
+        }
     }
 
     /// Whether a leader has to make sure that no foreign device uses the address. It must not if an earlier leader has
     /// recorded the address: one that this host does not know may still reply to ARP requests for it.
-    public static func needsProbe(of address: String, recorded: String?) -> Bool { recorded != address }
+    public static func needsProbe(of address: String, recorded: String?) -> Bool {
+        recorded?.split(separator: ",").contains(address[...]) != true
+    }
 
     /// Whether a host keeps the address although its term is over.
     ///

@@ -18,6 +18,8 @@ public struct SiteRecord: Sendable, Hashable {
     public var localOutcome = SiteOutcome()
     /// The host's address, if site properties have changed it from the configured one.
     public var address: String?
+    /// The address that the host had with ``previous``, if that was another one.
+    public var previousAddress: String?
     /// The `network` that an agent of 0.1.0 has confirmed; empty for that of the host's own user data.
     private var legacyNetwork: SiteNetwork?
 
@@ -32,6 +34,7 @@ public struct SiteRecord: Sendable, Hashable {
         isLocal = json["isLocal"]?.boolValue ?? false
         localOutcome = SiteOutcome(json: json["localOutcome"] ?? [:])
         address = json["address"]?.stringValue
+        previousAddress = json["previousAddress"]?.stringValue
         legacyNetwork = json["legacyNetwork"].map { SiteNetwork(json: $0) }
         if json["confirmed"] != nil, json["version"] == nil {
             legacyNetwork = confirmed.laid(over: SiteProperties()).network
@@ -63,6 +66,7 @@ public struct SiteRecord: Sendable, Hashable {
         json["joinedWith"] = joinedWith.json
         json["trial"] = trial?.json
         json["address"] = address.map { .string($0) }
+        json["previousAddress"] = previousAddress.map { .string($0) }
         json["legacyNetwork"] = legacyNetwork?.json
         json["version"] = 2
         return json

@@ -5,6 +5,9 @@ public import CorbelAPI
 ///
 /// Every other trial is a part of a task. The properties that a revision has replaced stay in the record, because the
 /// task may still fail its validation.
+///
+/// A member of a cluster gets another address only if the `nodeAddresses` of a revision exclude its current one. The
+/// agent keeps running with the old address until the task reboots the host.
 public struct SiteTrial: Sendable {
     /// How long the host may take to reach the hub. A switch may block a port for 30 seconds, and DHCP comes after it.
     public static let timeout = Duration.seconds(90)
@@ -42,6 +45,8 @@ public struct SiteTrial: Sendable {
         public var clusterNetworks: [String]
         /// Whether the host joins the cluster. It then keeps its own properties.
         public var isJoining = false
+        /// Whether the task can give the node another address.
+        public var mayChangeAddress = false
 
         public init(name: String, shared: SiteProperties, own: SiteProperties?, clusterNetworks: [String]) {
             self.name = name
@@ -103,6 +108,8 @@ public struct SiteTrial: Sendable {
     private var successes = 0
     /// Whether the trial fails unless the host reaches the hub.
     private var requiresHub = true
+    /// Whether the trial gives a member another address.
+    private var movesMember = false
 
     /// - Parameter address: The address that the agent runs with.
     public init(_ record: SiteRecord, own: SiteProperties, address: String) {
@@ -118,7 +125,7 @@ public struct SiteTrial: Sendable {
         case (.assigned(let assignment), nil):
             start(assignment.succeeding(record.confirmed), isLocal: false, isMember: false, now: now)
         case (.revised(let revision, let requiresHub), nil): apply(revision, requiresHub: requiresHub, now: now)
-        case (.resumed(let name), nil): rollBack(to: name) ?? []
+        case (.resumed(let name), nil): rollBack(to: name).map { $0 + restartIfMoved } ?? []
         case (.edited(let local, let isMember), nil):
             start(assignment(with: local), isLocal: true, isMember: isMember, now: now)
         case (.failed(let reason), let trial?): undo(trial, because: reason)
@@ -167,7 +174,11 @@ public struct SiteTrial: Sendable {
         let assignment = assignment(of: revision)
         let isTested = requiresHub && changesRoute(to: assignment)
         defer { self.requiresHub = isTested }
-        return start(assignment, isLocal: false, isMember: true, now: now)
+        let properties = assignment.laid(over: own)
+        let moves =
+            revision.mayChangeAddress && !isLocallyManaged && !selectsAddress(properties, overlay: assignment.overlay)
+            && properties.nodeAddresses != record.confirmed.laid(over: own).nodeAddresses
+        return start(assignment, isLocal: false, isMember: true, moves: moves, now: now)
     }
 
     /// Returns to the previous properties, which need no trial; `nil` unless they are those of the revision.
@@ -175,9 +186,11 @@ public struct SiteTrial: Sendable {
         guard let previous = record.previous, previous.id == revision else { return nil }
         let change = SiteChange(from: record.confirmed, to: previous, over: own, legacy: legacyNetwork)
         (record.confirmed, record.previous, record.isLocal) = (previous, nil, false)
+        record.address = record.previousAddress.take() ?? record.address
         return change.isEmpty ? [conclude(.applied, "")] : [.undo(change), conclude(.applied, ""), reconnection]
     }
 
+    private var restartIfMoved: [Action] { record.address ?? address == address ? [] : [.restartAgent] }
     private var legacyNetwork: SiteNetwork? { record.legacyNetwork(over: own) }
     private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
 
@@ -187,15 +200,17 @@ public struct SiteTrial: Sendable {
         return assignment
     }
 
-    private mutating func start(_ assignment: SiteAssignment, isLocal: Bool, isMember: Bool, now: Duration) -> [Action]
-    {
+    private mutating func start(
+        _ assignment: SiteAssignment, isLocal: Bool, isMember: Bool, moves: Bool = false, now: Duration
+    ) -> [Action] {
         (record.isLocal, requiresHub) = (isLocal, true)
+        movesMember = moves
         let properties = assignment.laid(over: own)
         if let problem = properties.problems(at: "site", allowsCredentials: true).first {
             return [conclude(.refused, problem.description)]
         }
         let isSelected = selectsAddress(properties, overlay: assignment.overlay)
-        if isMember, let address = IPAddress(address), !properties.mayKeep(address) || !isSelected {
+        if isMember, !moves, let address = IPAddress(address), !properties.mayKeep(address) || !isSelected {
             return [conclude(.refused, SiteProperties.fixedAddressRule(for: self.address))]
         }
         if let refusal = refusal(of: assignment.overlay, isMember: isMember) {
@@ -251,7 +266,7 @@ public struct SiteTrial: Sendable {
         let replacement = stays ? nil : newAddress(in: probe, of: properties)?.description
         guard let moved = trial.overlay?.address ?? replacement, moved != address else { return confirm(trial) }
         record.address = moved
-        return confirm(trial) + [.restartAgent]
+        return confirm(trial, previousAddress: movesMember ? address : nil) + (movesMember ? [] : [.restartAgent])
     }
 
     private func failure(in probe: Probe, of properties: SiteProperties) -> String? {
@@ -272,7 +287,7 @@ public struct SiteTrial: Sendable {
             return "the host has no address that matches \(wanted) (nodeAddresses)"
         }
         if let overlay = record.trial?.overlay, let reason = Self.problem(of: overlay, in: probe) { return reason }
-        if probe.isMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
+        if probe.isMember, !movesMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
         guard requiresHub else { return nil }
         return probe.hubFailure.map { "the host did not reach the hub within \(Self.timeout.goNotation): \($0)" }
     }
@@ -292,7 +307,8 @@ public struct SiteTrial: Sendable {
     /// Whether a member lacks its address, and no DHCP server can return it. Waiting would not help.
     private func hasLostAddress(_ probe: Probe, with properties: SiteProperties) -> Bool {
         let links = properties.links
-        return probe.isMember && !hasAddress(probe) && !links.isEmpty && !links.contains { $0.device.usesDHCP }
+        guard probe.isMember, !movesMember else { return false }
+        return !hasAddress(probe) && !links.isEmpty && !links.contains { $0.device.usesDHCP }
     }
 
     /// Returns the first address that `nodeAddresses` allows: of the interface that has carried the overlay, of that
@@ -304,9 +320,10 @@ public struct SiteTrial: Sendable {
         return names.flatMap { probe.addresses[$0] ?? [] }.first { properties.selects($0) }
     }
 
-    private mutating func confirm(_ assignment: SiteAssignment) -> [Action] {
+    private mutating func confirm(_ assignment: SiteAssignment, previousAddress: String? = nil) -> [Action] {
         let needsConnection = record.trial != nil || changesRoute(to: assignment)
         record.previous = record.isLocal ? nil : record.confirmed
+        record.previousAddress = previousAddress
         (record.confirmed, record.trial) = (assignment, nil)
         return [conclude(.applied, "")] + (needsConnection ? [reconnection] : [])
     }

@@ -31,7 +31,7 @@ struct CreationPage: Sendable {
         let address: String = cluster.network?.controlPlaneEndpoint?.host ?? ""
         let endpoint = form.text(
             "endpoint", "Virtual IP", value: address,
-            hint: "A free address in the hosts' network, or a DNS name, for Kubernetes and the hub. It cannot change.",
+            hint: "A free address in the hosts' network, or a DNS name, for Kubernetes and the hub.",
             isRequired: !address.isEmpty)
         let fields = variables(of: definition).map { field(of: $0, in: cluster, form) }
         return .page("Create the cluster \(cluster.name)") {

@@ -1,5 +1,6 @@
 import APIMachinery
-import CorbelAPI
+import Components
+public import CorbelAPI
 import Effects
 import HostStateMachine
 public import HostStorage
@@ -10,8 +11,9 @@ import ResourceClient
 /// server whichever hosts are up.
 ///
 /// `EndpointPolicy` decides. An address that a foreign device uses, such as a load balancer, is not acquired.
+/// The endpoints are those of the revision that this host runs, so they change with its update and with its rollback.
 public struct EndpointController: Sendable {
-    /// The lease's annotation with the address that a leader has acquired.
+    /// The lease's annotation with the addresses that a leader has acquired, separated by commas.
     static let annotation = "corbel.dev/endpoint"
     /// The annotation on that lease with the last term whose leader has acquired and announced the address.
     static let termAnnotation = "corbel.dev/endpoint-term"
@@ -31,10 +33,13 @@ public struct EndpointController: Sendable {
     let logger: Logger
     /// Returns whether the host's datastore member reports that it has no leader. A slow member reports nothing.
     let lacksQuorum: @Sendable () async -> Bool
+    /// Returns the endpoints of the host's settings.
+    let served: @Sendable () async throws -> [APIEndpoint]
 
     public init(
         namespace: String, ownAddress: String, effects: HostEffects, directory: SiteDirectory,
-        leadership: SiteLeadership, logger: Logger, lacksQuorum: @escaping @Sendable () async -> Bool
+        leadership: SiteLeadership, logger: Logger, lacksQuorum: @escaping @Sendable () async -> Bool,
+        served: @escaping @Sendable () async throws -> [APIEndpoint]
     ) {
         self.namespace = namespace
         self.ownAddress = ownAddress
@@ -43,6 +48,7 @@ public struct EndpointController: Sendable {
         self.leadership = leadership
         self.logger = logger
         self.lacksQuorum = lacksQuorum
+        self.served = served
     }
 
     private typealias Term = SiteLeadership.Term
@@ -67,18 +73,12 @@ public struct EndpointController: Sendable {
             lastFailure = failure
             leadership.endHolding()
             let term = leadership.term
-            if let term, let endpoint = await desiredEndpoint(in: term, holding: nil) {
-                let found = await findConflict(for: endpoint.host, in: term)
-                if let found, found != conflict {
-                    logger.warning(
-                        "waiting until the address of the site's endpoint is free",
-                        metadata: ["endpoint": "\(endpoint)", "error": "\(found)"])
-                }
-                conflict = found
+            if let term {
+                let free = await freeEndpoints(in: term, holding: [], conflict: &conflict)
                 // The check takes time: another host may lead by now and have the address.
-                if found == nil, leadership.startHolding(in: term) {
+                if !free.isEmpty, leadership.startHolding(in: term) {
                     hasHeld = true
-                    try await hold(endpoint, in: term)
+                    try await hold(free)
                     continue
                 }
             } else {
@@ -89,6 +89,28 @@ public struct EndpointController: Sendable {
                 { try await effects.time.sleep(for: pause) }, { await leadership.untilChange(from: term) },
             ])
         }
+    }
+
+    /// Returns the endpoints that a leader has to hold, apart from those that a foreign device has.
+    ///
+    /// - Parameter conflict: The last conflict, which is not logged again; afterwards, the current one.
+    private func freeEndpoints(
+        in term: Term, holding held: [SocketEndpoint], conflict: inout String?
+    ) async -> [SocketEndpoint] {
+        let known = conflict.take()
+        var free: [SocketEndpoint] = []
+        for endpoint in await desiredEndpoints(in: term, holding: held) {
+            guard !held.contains(endpoint), let found = await findConflict(for: endpoint.host, in: term) else {
+                free.append(endpoint)
+                continue
+            }
+            conflict = found
+            if found == known { continue }
+            logger.warning(
+                "waiting until the address of the site's endpoint is free",
+                metadata: ["endpoint": "\(endpoint)", "error": "\(found)"])
+        }
+        return free
     }
 
     /// Returns the conflict that prevents acquiring the address.
@@ -124,53 +146,79 @@ public struct EndpointController: Sendable {
         }
     }
 
-    /// Holds an endpoint until `EndpointPolicy` says otherwise, or the site names another one.
-    private func hold(_ endpoint: SocketEndpoint, in term: Term) async throws {
-        logger.notice("holding the site's endpoint", metadata: ["endpoint": "\(endpoint)"])
-        try await runTogether([
-            { try await forward(from: endpoint) },
-            {
-                var next: Term? = term
-                while let term = next {
-                    try await runTogether([
-                        { try await keepAddress(of: endpoint, in: term) },
-                        { try await untilEndpointChanges(endpoint, in: term) },
-                        { await leadership.untilChange(from: term) },
-                    ])
-                    try Task.checkCancellation()
-                    if leadership.term?.number == term.number { return }
-                    try await linger(at: endpoint, after: term)
-                    next = leadership.term
-                }
-            },
-        ])
+    /// Holds endpoints until `EndpointPolicy` says otherwise, or none is left. An address stays while another changes.
+    private func hold(_ first: [SocketEndpoint]) async throws {
+        let held = Observed(first)
+        while let term = leadership.term, !held.value.isEmpty {
+            let endpoints = held.value
+            logger.notice("holding the site's endpoint", metadata: ["endpoint": "\(endpoints)"])
+            _ = await address.release(keeping: endpoints.map(\.host))
+            let forwarders = endpoints.map { endpoint -> @Sendable () async throws -> Void in
+                { try await forward(from: endpoint) }
+            }
+            try await runTogether(
+                forwarders + [
+                    {
+                        let next = try await lead(holding: endpoints, from: term)
+                        held.change { $0 = next }
+                    }
+                ])
+            try Task.checkCancellation()
+        }
     }
 
-    /// Acquires the address and refreshes it, until it is cancelled.
-    private func keepAddress(of endpoint: SocketEndpoint, in term: Term) async throws {
+    /// Returns the endpoints to hold next when they change, and none when the host has to release them.
+    private func lead(holding endpoints: [SocketEndpoint], from first: Term) async throws -> [SocketEndpoint] {
+        let changed = Observed<[SocketEndpoint]>([])
+        var next: Term? = first
+        while let term = next {
+            try await runTogether([
+                { try await keepAddresses(of: endpoints, in: term) },
+                {
+                    let wanted = try await change(of: endpoints, in: term)
+                    changed.change { $0 = wanted }
+                },
+                { await leadership.untilChange(from: term) },
+            ])
+            try Task.checkCancellation()
+            if leadership.term?.number == term.number { return changed.value }
+            try await linger(at: endpoints[0], after: term)
+            next = leadership.term
+        }
+        return []
+    }
+
+    /// Acquires the addresses and refreshes them, until it is cancelled.
+    private func keepAddresses(of endpoints: [SocketEndpoint], in term: Term) async throws {
+        let hosts = endpoints.map(\.host)
         var isRecorded = false
         var lastFailure: String?
         while true {
-            let failure = await address.acquire(endpoint.host)
+            var failure: String?
+            for host in hosts { failure = await address.acquire(host) ?? failure }
             // An interruption by the end of the term is not a failure.
             try Task.checkCancellation()
             if let failure, failure != lastFailure {
                 logger.warning(
-                    "cannot acquire the site's endpoint", metadata: ["endpoint": "\(endpoint)", "error": "\(failure)"])
+                    "cannot acquire the site's endpoint", metadata: ["endpoint": "\(hosts)", "error": "\(failure)"])
             }
             lastFailure = failure
-            if failure == nil, !isRecorded, await record(endpoint.host, in: term) {
+            if failure == nil, !isRecorded, await record(hosts.joined(separator: ","), in: term) {
                 isRecorded = true
-                try await address.repeatAnnouncement(of: endpoint.host)
+                try await address.repeatAnnouncement(of: hosts)
             }
             try await effects.time.sleep(for: isRecorded ? Self.refreshInterval : Self.interval)
         }
     }
 
-    private func untilEndpointChanges(_ endpoint: SocketEndpoint, in term: Term) async throws {
-        repeat {
-            try await effects.time.sleep(for: Self.interval)
-        } while await desiredEndpoint(in: term, holding: endpoint) == endpoint
+    /// Waits until the host has to hold other endpoints, and returns those.
+    private func change(of endpoints: [SocketEndpoint], in term: Term) async throws -> [SocketEndpoint] {
+        var conflict: String?
+        while true {
+            try await effects.time.sleep(for: conflict == nil ? Self.interval : Self.conflictInterval)
+            let free = await freeEndpoints(in: term, holding: endpoints, conflict: &conflict)
+            if free != endpoints { return free }
+        }
     }
 
     /// Returns when the host has to release the address, or leads again.
@@ -216,17 +264,19 @@ public struct EndpointController: Sendable {
         return isCutOff ? .cannotServe : .missedRenewal
     }
 
-    /// Returns the endpoint that a leader has to hold; `nil` if there is none. While the site is unreachable, returns
-    /// `held`.
-    private func desiredEndpoint(in term: Term, holding held: SocketEndpoint?) async -> SocketEndpoint? {
+    /// Returns the endpoints that a leader has to hold. While the site is unreachable, returns `held`.
+    private func desiredEndpoints(in term: Term, holding held: [SocketEndpoint]) async -> [SocketEndpoint] {
         do {
             // The site has no cluster before the pivot.
-            let clusters = try await term.site.list(EdgeCluster.self, namespace: namespace)
+            guard let cluster = try await term.site.list(EdgeCluster.self, namespace: namespace).first else {
+                return []
+            }
             let hosts = await directory.servers().map(\.host) + [ownAddress]
-            guard let host = EndpointPolicy.address(of: clusters.first, hosts: hosts),
-                let port = clusters.first?.network?.controlPlaneEndpoint?.port
-            else { return nil }
-            return SocketEndpoint(host: host, port: port)
+            // Damaged settings must not take the endpoint away.
+            let own = (try? await served()) ?? []
+            return EndpointPolicy.virtual(among: own.isEmpty ? [cluster.currentEndpoint] : own, hosts: hosts).map {
+                SocketEndpoint(host: $0.host ?? "", port: $0.port)
+            }
         } catch {
             logger.debug("cannot read the site's endpoint", metadata: ["error": "\(error)"])
             return held

@@ -3,7 +3,7 @@ import Effects
 public import HostStorage
 public import Logging
 
-/// The virtual IP that this host has while it leads its site.
+/// The virtual IP that this host has while it leads its site. There are two while the endpoint changes.
 ///
 /// A marker in `/run`, which like the address does not survive a reboot, reveals an address that was not released: a
 /// killed agent cannot release it, and a cancelled one can no longer run programs.
@@ -24,7 +24,7 @@ public struct HeldAddress: Sendable {
 
     /// Returns a description of the conflict if a neighbour other than `hosts` has the address. One of `hosts` may be a
     /// former leader that has not released it yet.
-    func conflict(for address: String, besides hosts: [String]) async -> String? {
+    public func conflict(for address: String, besides hosts: [String]) async -> String? {
         do {
             guard let interface = try await interface(with: ownAddress) else { return nil }
             let holders = try await effects.announcer.holders(of: [address], from: nil, on: interface)
@@ -49,8 +49,8 @@ public struct HeldAddress: Sendable {
     func acquire(_ address: String) async -> String? {
         do {
             guard let interface = try await interface(with: ownAddress) else { return "no interface has \(ownAddress)" }
-            try await effects.files.makeDirectory(Self.markerPath.parentDirectory, mode: 0o700)
-            try await effects.files.writeDurably(Self.markerPath, Array(address.utf8), mode: 0o600)
+            let marked = try await marked()
+            if !marked.contains(address) { try await mark(marked + [address]) }
             let lifetime = address.contains(":") ? Self.deprecated : []
             try await interfaces.run(["address", "replace", Self.prefixed(address), "dev", interface] + lifetime)
             try await effects.announcer.announce(address, on: interface)
@@ -62,30 +62,44 @@ public struct HeldAddress: Sendable {
 
     /// Repeats the announcement for five seconds. The previous holder keeps the address until this host has it, and
     /// its ARP packets lead neighbours back to it in the meantime.
-    func repeatAnnouncement(of address: String) async throws {
+    func repeatAnnouncement(of addresses: [String]) async throws {
         // `acquire` reports a failure of either call.
         guard let interface = try? await interface(with: ownAddress) else { return }
         for milliseconds in [200, 200, 200, 400, 500, 500, 1000, 1000, 1000] {
             try await effects.time.sleep(for: .milliseconds(milliseconds))
-            try? await effects.announcer.announce(address, on: interface)
+            for address in addresses { try? await effects.announcer.announce(address, on: interface) }
         }
     }
 
-    /// Releases the address that this agent or an earlier one has acquired. Returns the error, in which case the marker
-    /// stays for the next attempt.
-    public func release() async -> String? {
+    /// Releases the addresses that this agent or an earlier one has acquired. Returns the error, in which case the
+    /// marker stays for the next attempt.
+    public func release(keeping kept: [String] = []) async -> String? {
         do {
-            guard try await effects.files.exists(Self.markerPath) else { return nil }
-            let address = String(repairing: try await effects.files.read(Self.markerPath, limit: 256))
-            if let interface = try await interface(with: address) {
+            let marked = try await marked()
+            if marked.allSatisfy(kept.contains) { return nil }
+            for address in marked where !kept.contains(address) {
+                guard let interface = try await interface(with: address) else { continue }
                 try await interfaces.run(["address", "delete", Self.prefixed(address), "dev", interface])
                 logger.notice("released the site's endpoint", metadata: ["address": "\(address)"])
             }
-            try await effects.files.remove(Self.markerPath)
+            try await mark(marked.filter(kept.contains))
             return nil
         } catch {
             return "\(error)"
         }
+    }
+
+    private func marked() async throws -> [String] {
+        guard try await effects.files.exists(Self.markerPath) else { return [] }
+        let text = String(repairing: try await effects.files.read(Self.markerPath, limit: 256))
+        return text.split(separator: ",").map { String($0) }
+    }
+
+    private func mark(_ addresses: [String]) async throws {
+        if addresses.isEmpty { return try await effects.files.remove(Self.markerPath) }
+        try await effects.files.makeDirectory(Self.markerPath.parentDirectory, mode: 0o700)
+        let content = Array(addresses.joined(separator: ",").utf8)
+        try await effects.files.writeDurably(Self.markerPath, content, mode: 0o600)
     }
 
     /// Returns the interface that has an address.

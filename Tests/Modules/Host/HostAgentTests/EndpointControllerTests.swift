@@ -17,12 +17,12 @@ struct EndpointControllerTests {
     /// Runs a holder on a host during `body`.
     private func holding(
         files: [String: String] = [:], failedDeletions: Int = 0, log: RecordedLog = RecordedLog(),
-        lacksQuorum: Bool = false,
+        lacksQuorum: Bool = false, served: @escaping @Sendable () -> [APIEndpoint] = { [] },
         _ body: (TestHost) async throws -> Void
     ) async throws {
         let commands = ScriptedSite.commands(failedDeletions: failedDeletions)
         let host = try TestHost(files: files, commands: commands) { [site] in try await site.response(to: $0) }
-        let holder = host.holder(logger: log.logger, lacksQuorum: lacksQuorum)
+        let holder = host.holder(logger: log.logger, lacksQuorum: lacksQuorum, served: served)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await holder.run() }
             try await body(host)
@@ -114,6 +114,25 @@ struct EndpointControllerTests {
             try await host.passTime { host.addressChanges.count == 3 }
             let moved = "ip address replace 2001:db8::9/128 dev eth0 preferred_lft 0"
             #expect(host.addressChanges == [taken, deleted, moved])
+        }
+    }
+
+    @Test("While the endpoint changes, the leader holds both addresses, and never lets go of one that stays")
+    func holdsBothEndpoints() async throws {
+        let served = Mutex(["192.0.2.9"])
+        let added = "ip address replace 192.0.2.8/32 dev eth0"
+        let endpoints: @Sendable () -> [APIEndpoint] = {
+            served.withLock { $0 }.map { APIEndpoint(json: ["host": .string($0)]) }
+        }
+        try await holding(served: endpoints) { host in
+            start(term: 1, on: host)
+            try await until { host.addressChanges == [taken] }
+            served.withLock { $0 = ["192.0.2.8", "192.0.2.9"] }
+            try await host.passTime { site.lease.annotations[EndpointController.annotation] == "192.0.2.8,192.0.2.9" }
+            #expect(host.addressChanges.contains(added) && !host.addressChanges.contains(deleted))
+            served.withLock { $0 = ["192.0.2.8"] }
+            try await host.passTime { host.balancer.listeners == [SocketEndpoint(host: "192.0.2.8", port: 6443)] }
+            #expect(host.addressChanges.filter { $0.contains("delete") } == [deleted])
         }
     }
 

@@ -105,10 +105,12 @@ struct TestHost {
         SiteHandover(hostName: Self.name, leadership: leadership, directory: directory, time: time)
     }
 
-    func holder(logger: Logger, lacksQuorum: Bool = true) -> EndpointController {
+    func holder(
+        logger: Logger, lacksQuorum: Bool = true, served: @escaping @Sendable () -> [APIEndpoint] = { [] }
+    ) -> EndpointController {
         EndpointController(
             namespace: "default", ownAddress: Self.address, effects: effects, directory: directory,
-            leadership: leadership, logger: logger, lacksQuorum: { lacksQuorum })
+            leadership: leadership, logger: logger, lacksQuorum: { lacksQuorum }, served: served)
     }
 
     func leader() async throws -> SiteLeader {

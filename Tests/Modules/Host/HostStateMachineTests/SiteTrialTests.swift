@@ -118,6 +118,30 @@ struct SiteTrialTests {
         #expect(assign(nil, outer: "192.0.2.77") == "192.0.2.77")
     }
 
+    @Test("A member moves to the address that `nodeAddresses` names, and returns with its rollback", arguments: 0...2)
+    func movesMember(ending: Int) throws {
+        var trial = SiteTrial(SiteRecord(), own: SiteProperties(), address: Self.address)
+        run(.revised(Self.revision("r1", [:]), requiresHub: true), in: &trial)
+        var properties = Self.port("192.0.2.21")
+        properties["nodeAddresses"] = ["192.0.2.21"]
+        var revision = Self.revision("r2", [:], own: properties)
+        #expect(run(.revised(revision, requiresHub: true), in: &trial) == "save", "only a reboot can change it")
+        revision.mayChangeAddress = true
+        _ = trial.handle(.revised(revision, requiresHub: true), now: .zero)
+        let addresses = ["e0": [try #require(IPAddress("192.0.2.21"))]]
+        let probe = SiteTrial.Probe(addresses: addresses, hubFailure: nil, isMember: true)
+        let actions = (1...2).flatMap { _ in trial.handle(.probed(probe), now: .seconds(5)) }
+        #expect(trial.record.address == "192.0.2.21" && !actions.contains(.restartAgent))
+
+        trial = SiteTrial(SiteRecord(json: trial.record.json), own: SiteProperties(), address: "192.0.2.21")
+        let events: [SiteTrial.Event] = [
+            .revised(Self.revision("r1", [:]), requiresHub: true), .resumed(revision: "r1"), .resumed(revision: "r2"),
+        ]
+        let expected = ["undo save connect", "undo save connect restartAgent", ""]
+        #expect(run(events[ending], in: &trial) == expected[ending])
+        #expect(trial.record.address == (ending == 2 ? "192.0.2.21" : Self.address))
+    }
+
     @Test("A member that has lost its address to a static one does not wait for the timeout")
     func undoesLostAddressAtOnce() throws {
         var trial = SiteTrial(SiteRecord(), own: SiteProperties(), address: Self.address)
