@@ -65,6 +65,8 @@ spec:
       pack: {name: portworx, version: 8.0.0}
       values: |
         pack:
+          # The members of its internal key-value store know each other by their hosts' addresses.
+          pinsAddresses: true
           content:
             images:
               # oci-monitor installs this image on each host.

@@ -6,6 +6,11 @@ extension ClusterValidation {
     /// Returns the changes that a cluster cannot take once its provisioning has started.
     static func irreversibleChanges(from old: EdgeCluster, to new: EdgeCluster) -> [FieldError] {
         var problems = changes(from: old.network ?? NetworkSpec(), to: new.network ?? NetworkSpec())
+        let endpoint = (new.network ?? NetworkSpec()).endpoint
+        if endpoint != (old.network ?? NetworkSpec()).endpoint, !old.isAtSite || old.firstEndpoint == nil {
+            let detail = "cannot change while the cluster is being provisioned; try again when it is running"
+            problems.append(.invalid("spec.network.controlPlaneEndpoint", endpoint.json, detail))
+        }
         // Keys that were made outside FIPS mode would stay in use.
         if old.isFIPS != new.isFIPS {
             let detail = "must remain \(old.isFIPS) once provisioning has started; to change it, create another cluster"
@@ -29,10 +34,8 @@ extension ClusterValidation {
                     + "the cluster and create it again, which loses all its data")
         }
         let fields = NetworkSpec.fields
-        return [
-            change(of: fields.podCIDR), change(of: fields.serviceCIDR), change(of: fields.controlPlaneEndpoint),
-            change(of: fields.overlay),
-        ].compactMap(\.self)
+        return [change(of: fields.podCIDR), change(of: fields.serviceCIDR), change(of: fields.overlay)]
+            .compactMap(\.self)
     }
 
     static func poolProblems(of pools: [HostPool], accepted: [HostPool]) -> [FieldError] {

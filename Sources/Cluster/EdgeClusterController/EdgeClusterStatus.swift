@@ -151,6 +151,9 @@ struct EdgeClusterStatus {
         written.removeRestoreReport()
         written.openUpdates = updates.filter { !$0.isFinal }.map(\.name)
         written.currentSettings = currentSettings ?? cluster.currentSettings
+        let recorded = cluster.phase == .pending ? nil : cluster.firstEndpoint
+        written.firstEndpoint =
+            written.currentSettings?.endpoints?.first ?? recorded ?? (cluster.network ?? NetworkSpec()).endpoint
         written.hostsInMaintenance = hostsInMaintenance(now: now)
         written.revokedHosts = revokedHosts
         written.hostKeys = claimedHosts.reduce(into: [:]) { keys, host in

@@ -9,6 +9,8 @@ public struct ResolvedSettings: Sendable {
     /// The secret values, by their keys in `settings`.
     private var entries: [String: String] = [:]
     private var problems: [ProfileProblem] = []
+    /// The members whose `nodeAddresses` exclude the address that they have.
+    private var moving: [EdgeHost] = []
     private let fingerprints: Fingerprints
 
     /// - Parameters:
@@ -21,7 +23,11 @@ public struct ResolvedSettings: Sendable {
         settings.site = shared
         settings.sshAuthorizedKeys = cluster.sshAuthorizedKeys.sorted()
         settings.backup = cluster.backup
-        settings.caRotation = Self.nextRotation(of: cluster, in: snapshot)
+        let revision = (cluster.currentRevision ?? cluster.latestRevision).flatMap {
+            snapshot.get(ClusterRevision.self, namespace: cluster.namespace, name: $0)
+        }
+        settings.caRotation = Self.nextRotation(of: cluster, after: revision)
+        settings.endpoints = ClusterEndpoints.next(of: cluster, after: revision?.settings.endpoints)
         let members = snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
         for host in members.filter(Self.reads).sorted(by: { $0.name < $1.name }) { add(host, find) }
         addUserData(UserDataDocument(of: cluster, in: snapshot, readYAML))
@@ -40,6 +46,7 @@ public struct ResolvedSettings: Sendable {
         case .pending: return resolution
         case .invalid(let others): return .invalid(others + problems)
         case .resolved(var resolved):
+            let problems = problems + pinnedAddresses(in: ClusterRevision(json: ["spec": resolved.spec]))
             guard problems.isEmpty else { return .invalid(problems) }
             let key = ClusterRevision.fields.settings.key
             guard settings != ClusterSettings(), resolved.spec[key] == nil else { return resolution }
@@ -49,10 +56,19 @@ public struct ResolvedSettings: Sendable {
         }
     }
 
-    private static func nextRotation(of cluster: EdgeCluster, in snapshot: Snapshot) -> CARotation {
-        let revision = (cluster.currentRevision ?? cluster.latestRevision).flatMap {
-            snapshot.get(ClusterRevision.self, namespace: cluster.namespace, name: $0)
+    /// Such a layer would lose its peers one after another, while each host passes its own validation.
+    private func pinnedAddresses(in revision: ClusterRevision) -> [ProfileProblem] {
+        guard !moving.isEmpty, let layer = revision.layers.first(where: { $0.pinsAddresses }) else { return [] }
+        return moving.map { host in
+            ProfileProblem(
+                .invalidConfiguration, value: JSONValue(host.site.nodeAddresses),
+                field: "edgehost/\(host.name) spec.site.nodeAddresses",
+                "must include \(host.address ?? ""), because the layer \(layer.name) records the hosts' addresses "
+                    + "(pack.pinsAddresses); add a host with the new address instead, and then remove this one")
         }
+    }
+
+    private static func nextRotation(of cluster: EdgeCluster, after revision: ClusterRevision?) -> CARotation {
         guard let reached = revision?.settings.caRotation else {
             return CARotation(generation: cluster.caRotation.generation, step: .complete)
         }
@@ -69,6 +85,9 @@ public struct ResolvedSettings: Sendable {
         entry.joinedWith = host.siteStatus.applied
         entry.site = site(host.site, at: "edgehost/\(host.name) spec.site", find)
         if entry.site != entry.joinedWith { settings.hosts.append(entry) }
+        if host.consumer?.overlayAddress == nil, IPAddress(host.address ?? "").map({ host.site.selects($0) }) == false {
+            moving.append(host)
+        }
     }
 
     private mutating func site(

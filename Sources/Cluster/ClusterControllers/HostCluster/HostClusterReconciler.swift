@@ -14,6 +14,9 @@ public struct HostClusterReconciler: Reconciler {
     public var watches: [WatchedKind] {
         [
             Watching.cluster(of: Cluster.groupKind, wakes: HostCluster.groupKind),
+            Watching.cluster(of: EdgeCluster.self, wakes: HostCluster.groupKind) {
+                [$0.currentEndpoint.json] as [JSONValue?]
+            },
             Watching.cluster(of: HostMachine.self, wakes: HostCluster.groupKind) {
                 [$0.address.map { .string($0) }, .bool($0.hasStartedJoining)] as [JSONValue?]
             },
@@ -43,6 +46,9 @@ public struct HostClusterReconciler: Reconciler {
     }
 
     private func endpoint(of hostCluster: HostCluster, _ scope: ClusterScope) -> APIEndpoint? {
+        if let cluster = scope.edgeCluster, cluster.isAtSite, cluster.currentEndpoint.host != nil {
+            return cluster.currentEndpoint
+        }
         if let configured = hostCluster.controlPlaneEndpoint, configured.host?.isEmpty == false { return configured }
         let first = scope.hostMachines.first { $0.role == .controlPlane && $0.hasStartedJoining }
         guard let address = first?.address else { return nil }

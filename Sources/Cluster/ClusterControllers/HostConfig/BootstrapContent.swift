@@ -144,6 +144,11 @@ struct BootstrapContent {
         settings.taints = taints(of: pool)
         settings.isFIPS = scope.edgeCluster?.isFIPS == true
         settings.network = scope.edgeCluster?.network
+        // Another endpoint is a part of a revision.
+        if let first = scope.edgeCluster?.firstEndpoint, first != (settings.network ?? NetworkSpec()).endpoint {
+            settings.network = settings.network ?? NetworkSpec()
+            settings.network?.controlPlaneEndpoint = first
+        }
         settings.access = access
         return settings
     }

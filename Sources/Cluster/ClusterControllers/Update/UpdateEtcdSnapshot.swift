@@ -3,7 +3,7 @@ import CorbelAPI
 import Distributions
 
 /// Takes an etcd snapshot before an update that may change how objects are stored: to another Kubernetes minor
-/// version, or of the settings of etcd or the API server.
+/// version, of the settings of etcd or the API server, or of a member's address.
 struct UpdateEtcdSnapshot {
     let context: RolloutContext
     let hosts: [HostRollout]
@@ -27,6 +27,7 @@ struct UpdateEtcdSnapshot {
         else { return false }
         let paths = Distributions.named(target.distribution.rawValue)?.storageValues ?? []
         return paths.contains { current.kubernetesValues[path: $0] != target.kubernetesValues[path: $0] }
+            || controlPlane.contains { current.settings.changesNodeAddresses(of: $0.host, in: target.settings) }
     }
 
     /// A host may also be behind: an update that changes only layers leaves it with the revision from before.

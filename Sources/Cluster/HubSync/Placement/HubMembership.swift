@@ -50,7 +50,7 @@ public struct HubMembership: Sendable {
         guard claims.count == 1, let cluster = clusters.first(where: { claims.contains($0.name) }), cluster.isAtSite,
             !cluster.isDeleting, cluster.pivot?.awaitsSite != true
         else { return }
-        endpoint = cluster.network?.controlPlaneEndpoint?.host
+        endpoint = cluster.currentEndpoint.host
         let claimed = hosts.filter { $0.consumerCluster == cluster.name && !$0.isRevoked }
         for host in claimed where cluster.controlPlaneMembers.contains(host.name) {
             desired[host.name] = host.address.flatMap { IPAddress($0) }?.description

@@ -14,7 +14,7 @@ struct SiteEndpoint: Sendable, Hashable {
 
     /// - Throws: `UserFacingError` if the site has not reported its address yet, or if the address is invalid.
     init(of cluster: EdgeCluster) throws {
-        let endpoint = cluster.network?.controlPlaneEndpoint.flatMap { Self.address(of: $0) }
+        let endpoint = cluster.currentEndpoint.text
         guard let site = cluster.site, let address = endpoint ?? site.endpoints.first else {
             throw UserFacingError(
                 "the site of \(cluster.name) has no known API server yet: the cluster is "
@@ -26,10 +26,5 @@ struct SiteEndpoint: Sendable, Hashable {
         }
         caBundle = site.caBundle
         server = "https://\(address)"
-    }
-
-    private static func address(of endpoint: APIEndpoint) -> String? {
-        guard let host = endpoint.host, !host.isEmpty else { return nil }
-        return "\(host.contains(":") ? "[\(host)]" : host):\(endpoint.port)"
     }
 }

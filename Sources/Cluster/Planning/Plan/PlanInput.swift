@@ -111,10 +111,14 @@ struct PlanInput: Sendable {
             objects.append(Unstructured(registry))
             if let secret = registry.secretName.flatMap({ projectSecrets[$0] }) { objects.append(Unstructured(secret)) }
         }
-        // The next step of a CA rotation depends on these.
+        // The next step of a CA rotation, and of a change of the endpoint, depends on these.
         var described = input.cluster
         described.currentRevision = before?.currentRevision
         described.latestRevision = before?.latestRevision
+        if let before, let first = before.firstEndpoint {
+            described.phase = before.phase
+            described.firstEndpoint = first
+        }
         return PlanRequest(
             cluster: described, objects: objects, newestKubernetes: input.newestKubernetes,
             predatesPodSecurity: ownRevisions.contains(where: \.predatesPodSecurity))

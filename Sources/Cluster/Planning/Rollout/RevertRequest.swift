@@ -121,6 +121,12 @@ public struct RevertRequest: Sendable {
         let values = target.variables.compactMap { variable in variable.value.map { (variable.name, $0) } }
         restored.variables = Dictionary(values) { $1 }
         restored.siteProperties = target.settings.site.properties
+        if let endpoint = target.settings.endpoints?.served.first ?? cluster.firstEndpoint,
+            endpoint != (cluster.network ?? NetworkSpec()).endpoint
+        {
+            restored.network = cluster.network ?? NetworkSpec()
+            restored.network?.controlPlaneEndpoint = endpoint.host == nil ? nil : endpoint
+        }
         restored.backup = target.settings.backup
         let reached = cluster.currentSettings?.caRotation ?? CARotation()
         restored.caRotation = max(target.settings.caRotation, reached)

@@ -208,6 +208,7 @@ struct RevisionRendering {
         checkInstallation(of: layer, at: index)
         layer.readyToProceed = source.layer.readyToProceed
         layer.volumeSnapshots = source.layer.volumeSnapshots
+        layer.pinsAddresses = PackSettings(values: values).pinsAddresses
         return layer
     }
 

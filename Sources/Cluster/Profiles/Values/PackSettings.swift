@@ -21,6 +21,9 @@ struct PackSettings {
     /// Any text or number. The charts generate their passwords and keys again when it changes.
     var generation: String? { json["generation"].flatMap { $0.isNull ? nil : $0.interpolated } }
 
+    /// Whether the layer records the hosts' addresses, as Ceph's monitors do on the hosts' network.
+    var pinsAddresses: Bool { json["pinsAddresses"]?.boolValue ?? false }
+
     /// The namespaces that the layer needs.
     var namespaces: [String] {
         let additional = json["additionalNamespaces"]
@@ -70,7 +73,7 @@ struct PackSettings {
         let types = [
             ("namespace", ["string"]), ("additionalNamespaces", ["object", "array"]), ("namespaceLabels", ["object"]),
             ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object", "string"]),
-            ("generation", ["string", "integer"]),
+            ("generation", ["string", "integer"]), ("pinsAddresses", ["boolean"]),
         ]
         let typeErrors = types.compactMap { key, allowed -> FieldError? in
             guard let value = json[key], !value.isNull else { return nil }

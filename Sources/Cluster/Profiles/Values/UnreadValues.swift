@@ -17,7 +17,7 @@ struct UnreadValues {
     init(of source: LayerSource, referenced: [[String]]) {
         self.source = source
         readers = referenced + PackSettings.imageLists.map { ["pack", "content", $0] }
-        readers.append(HostRequirements.path)
+        readers += [HostRequirements.path, ["pack", "pinsAddresses"]]
         switch source.layer.type {
         case .os:
             readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]

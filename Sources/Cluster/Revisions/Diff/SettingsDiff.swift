@@ -13,9 +13,21 @@ enum SettingsDiff {
             ValueDiff().differences(from: old.backup.json, to: new.backup.json).map {
                 Change("spec.backup.\($0.path)", from: $0.from, to: $0.to, SettingsRule.backup)
             },
-            rotation(from: old.caRotation, to: new.caRotation),
+            rotation(from: old.caRotation, to: new.caRotation), endpoints(from: old.endpoints, to: new.endpoints),
         ]
         return Array(groups.joined())
+    }
+
+    private static func endpoints(from old: ClusterEndpoints?, to new: ClusterEndpoints?) -> [Change] {
+        guard let first = (old ?? new)?.first, old != new else { return [] }
+        let (before, after) = (old?.served ?? [first], new?.served ?? [first])
+        func text(_ endpoints: [APIEndpoint]) -> String? {
+            let texts = endpoints.compactMap(\.text)
+            return texts.isEmpty ? nil : texts.joined(separator: " and ")
+        }
+        let removes = before.contains { $0.host != nil && !after.contains($0) }
+        let rule = removes ? SettingsRule.endpointRemoved : SettingsRule.endpointAdded
+        return [Change("spec.network.controlPlaneEndpoint", from: text(before), to: text(after), rule)]
     }
 
     private static func rotation(from old: CARotation, to new: CARotation) -> [Change] {

@@ -25,6 +25,15 @@ enum SettingsRule {
         "user-data:boot", .reboot,
         "user data that runs during a boot: hosts are drained and reboot one by one; commands are never undone")
 
+    static let endpointAdded = ImpactRule(
+        "endpoint-added", .serviceRestart,
+        "a new endpoint: the API servers' certificates get it, and kubelet restarts host by host; the old endpoint "
+            + "works until the next update")
+    static let endpointRemoved = ImpactRule(
+        "endpoint-removed", .serviceRestart,
+        "an endpoint ends: kubeconfigs and other clients that still use it stop working, and kubelet restarts host by "
+            + "host")
+
     static let rotationUndone = ImpactRule(
         "ca-rotation:undo", .serviceRestart,
         "hosts return to the previous step of a rotation: the control plane and kubelet restart host by host")

@@ -29,6 +29,9 @@ struct EndpointCheck {
     /// Whether the cluster runs already, as one does that this hub takes over.
     var hasMembers: Bool { hosts.contains { $0.consumerCluster == cluster.name && $0.siteStatus.isMember } }
 
+    /// Whether the cluster runs with another endpoint.
+    var isPending: Bool { IPAddress(cluster.currentEndpoint.host ?? "") != endpoint }
+
     /// Returns the most important problem. One that the cluster has already only warns, so that it holds up no update.
     ///
     /// - Parameter isNew: Whether the cluster does not run with this endpoint yet.

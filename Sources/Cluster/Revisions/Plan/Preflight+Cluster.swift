@@ -91,8 +91,7 @@ extension Preflight {
         return Finding(
             .risks, .endpointMissing,
             message: "kubeconfigs of \(cluster.name) will name a single host, and will not work while it is down",
-            remedy: "set spec.network.controlPlaneEndpoint.host to a free address of the site's network; it cannot be "
-                + "added once the cluster is being provisioned")
+            remedy: "set spec.network.controlPlaneEndpoint.host to a free address of the site's network")
     }
 
     /// - Parameter unhealthy: The health messages about the datastore.

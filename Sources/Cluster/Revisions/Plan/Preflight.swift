@@ -46,8 +46,9 @@ public struct Preflight: Sendable, Hashable {
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
             + Self.unsupportedWitness(of: cluster, with: target) + Self.unavailableFencing(of: cluster, hosts)
             + Self.outdatedAgents(on: hosts, for: target, plan, of: cluster, joining: joining)
+            + Self.addressChanges(of: hosts, by: plan, to: target, in: cluster)
         if let check = EndpointCheck(of: cluster, plan, hosts: hosts) {
-            let isNew = (plan.fromRevision == nil || isPending) && !check.hasMembers
+            let isNew = (plan.fromRevision == nil || isPending) && !check.hasMembers || check.isPending
             if let finding = check.finding(isNew: isNew, joining: joining) { ofContent.append(finding) }
         }
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending

@@ -26,7 +26,9 @@ enum HubAdmission {
             ProfileAdmission(workers: environment.workers), PackRegistryAdmission(authorizer: access.authorizer),
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), BundleKeyAdmission(),
-            EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
+            EndpointAdmission(client: client),
+            SitePropertiesAdmission(
+                client: client, authorizer: access.authorizer, isLocal: environment.configuration.ownHost != nil),
             SecretReferenceAdmission(client: client, authorizer: access.authorizer),
             HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),

@@ -8,6 +8,8 @@ struct SitePropertiesAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [EdgeHost.groupKind, EdgeCluster.groupKind]
     let client: any ResourceClient
     let authorizer: any Authorizer
+    /// Whether the hub runs on the hosts of its own cluster.
+    var isLocal = false
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
         let site = SiteProperties(json: request.object.spec["site"] ?? [:])
@@ -43,7 +45,8 @@ struct SitePropertiesAdmission: AdmissionPlugin {
         }
     }
 
-    /// Refuses another address for a host that a pool lists. The host itself refuses what the hub cannot foresee.
+    /// Refuses to take its address from a host that a pool lists, unless `nodeAddresses` asks for another one. The plan
+    /// judges that, and the host itself refuses what the hub cannot foresee.
     private func addressProblems(of host: EdgeHost, old: EdgeHost?) async throws -> [FieldError] {
         guard let text = old?.address, let address = IPAddress(text),
             let name = host.consumerCluster,
@@ -52,7 +55,9 @@ struct SitePropertiesAdmission: AdmissionPlugin {
         else { return [] }
         let (site, rule) = (host.site, SiteProperties.fixedAddressRule(for: text))
         if host.consumer?.overlayAddress == nil, !site.selects(address) {
-            return [.invalid("spec.site.nodeAddresses", JSONValue(site.nodeAddresses), rule)]
+            guard isLocal else { return [] }
+            let detail = "a hub on the site's own hosts needs their addresses; first remove the host from its pool"
+            return [.invalid("spec.site.nodeAddresses", JSONValue(site.nodeAddresses), detail)]
         }
         guard !site.mayKeep(address) else { return [] }
         let field = site.has(\.network) ? "spec.site.network" : "spec.site.interfaces"

@@ -13,7 +13,7 @@ extension ClusterCommand {
             abstract: "Show the plan of a new cluster, create it, and wait until it is healthy.",
             discussion: """
                 The first three hosts form the control plane, or the first one if there are fewer. The other hosts \
-                become workers. All hosts run workloads. You cannot change the endpoint and the address ranges later.
+                become workers. All hosts run workloads. You cannot change the address ranges later.
                   corbel cluster create shop-1 --hosts a,b,c --endpoint 192.0.2.10 \\
                     --set loadBalancerAddresses=192.0.2.20-192.0.2.29
                   corbel cluster create kiosk --hosts d --profile tills --set lanes=2

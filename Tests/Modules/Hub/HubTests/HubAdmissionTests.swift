@@ -373,7 +373,7 @@ struct HubAdmissionTests {
         arguments: [
             ("Pending", ["podCIDR": "10.0.0.0/16"], nil), ("Running", ["podCIDR": "100.64.0.0/18"], nil),
             ("Provisioning", ["podCIDR": "10.0.0.0/16"], #"must remain "100.64.0.0/18""#),
-            ("Running", ["controlPlaneEndpoint": ["host": "10.0.0.9"]], "must remain unset"),
+            ("Provisioning", ["controlPlaneEndpoint": ["host": "10.0.0.9"]], "try again when it is running"),
         ] as [(String, JSONValue, String?)])
     func networkIsImmutableAfterProvisioning(phase: String, network: JSONValue, expectedError: String?) async throws {
         var changed = try await cluster(status: ["phase": .string(phase)])

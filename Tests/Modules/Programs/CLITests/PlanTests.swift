@@ -69,6 +69,19 @@ struct PlanTests {
         }
     }
 
+    @Test("The plan of a running cluster shows its new endpoint")
+    func plansEndpoint() async throws {
+        try await withCluster { hub, cluster in
+            var running = cluster
+            running.owner = .site
+            running.firstEndpoint = NetworkSpec().endpoint
+            _ = try await hub.client.updateStatus(running, by: "test")
+            let changed = Samples.cluster + "  network: {controlPlaneEndpoint: {host: 192.0.2.9}}\n"
+            let run = try await hub.corbel("plan", "-f", "-", input: changed)
+            #expect(run.code == 2 && run.results.contains("controlPlaneEndpoint: none -> 192.0.2.9:6443"), "\(run)")
+        }
+    }
+
     @Test("The plan of a cluster that is still being created says so")
     func reportsProvisioningCluster() async throws {
         try await withCluster { hub, cluster in

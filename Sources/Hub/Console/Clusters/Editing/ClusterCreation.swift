@@ -41,7 +41,7 @@ enum ClusterCreation {
             title: title, start: ClusterEdit(creating: start), steps: steps, action: "Create the cluster",
             consequences: [
                 "Each host installs the profile's OS image, which may reboot it, and then joins the cluster.",
-                "The cluster's name and network cannot be changed later.",
+                "The cluster's name and address ranges cannot be changed later.",
             ], destination: (nil, "The cluster is being created."))
     }
 
