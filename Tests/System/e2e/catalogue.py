@@ -30,6 +30,7 @@ ONLY_KUBEADM = {
     "quickstart",
     "reference-site",
     "rehearsal",
+    "renumber",
     "repair",
     "restore",
     "rotate-ca",

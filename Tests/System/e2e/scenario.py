@@ -158,11 +158,18 @@ class Scenario:
         def pending() -> list[dict]:
             return [update for update in self.lab.updates() if name(update) not in earlier]
 
+        def outline(plan: dict) -> list:
+            return [plan.get("impact"), plan.get("hosts"), plan.get("layers"), len(plan.get("settings", []))]
+
+        # Each object of a change may cause an update, which supersedes the one before.
+        def is_planned():
+            found = pending()[-1]["spec"]["plan"]
+            same = outline(found) == outline(plan)
+            return same, plan["impact"] if same else [plan, found]
+
         self.expect("an update awaits approval", lambda: (bool(pending()), " ".join(map(name, pending()))))
-        update = pending()[-1]
-        same = all(plan.get(part) == update["spec"]["plan"].get(part) for part in ["impact", "hosts", "layers"])
-        self.check("it is what `corbel plan` showed", same, plan["impact"] if same else [plan, update["spec"]["plan"]])
-        return update
+        self.expect("it is what `corbel plan` showed", is_planned, 60)
+        return pending()[-1]
 
     def expect_forecast(self, update: dict) -> dict:
         """Waits until the hub has rehearsed an update, and returns the forecast."""
