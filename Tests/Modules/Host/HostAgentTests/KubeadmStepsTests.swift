@@ -141,7 +141,7 @@ struct KubeadmStepsTests {
                 var disk = Self.controlPlane
                 #expect(try await run(steps, &disk, services: state).contains(start) == isStarted)
             }
-            let first = steps.first { step in
+            let first = keepingAddress(steps).first { step in
                 if case .waitFor = step.operation { return true }
                 return step.name == "start kubelet with its configuration"
             }
@@ -287,7 +287,8 @@ struct KubeadmStepsTests {
     @Test("A control-plane host removes the state of a former CPU policy before it waits for what kubelet runs")
     func startsKubeletWithFormerPolicy() throws {
         for steps in [try Kubeadm().configure(node()), try Kubeadm().upgrade(node(), from: "1.33.5", isFirst: false)] {
-            let names = steps.prefix { if case .waitFor = $0.operation { false } else { true } }.map(\.name)
+            let early = keepingAddress(steps).prefix { if case .waitFor = $0.operation { false } else { true } }
+            let names = early.map(\.name)
             let started = try #require(names.firstIndex(of: "start kubelet with its configuration"))
             let removed = try #require(names.firstIndex(of: "remove the state of kubelet's former cpu policy"))
             #expect(started < removed)
@@ -334,11 +335,17 @@ struct KubeadmStepsTests {
         #expect(rollback.contains { $0.contains(command) })
     }
 
-    @Test("A new agent leaves a host of Corbel 0.1 as it is")
+    /// Leaves out the steps that run only on a host whose address has changed.
+    private func keepingAddress(_ steps: [HostStep]) -> [HostStep] {
+        steps.filter { !$0.onlyIf.contains(.fileExists("/etc/kubernetes/corbel/address-applied.json")) }
+    }
+
+    @Test("A new agent leaves a host of Corbel 0.1 as it is, and the next change also applies the settings of etcd")
     func adoptsEarlierHost() async throws {
         var disk = Self.controlPlane
         disk["/etc/kubernetes/corbel/kubeadm-applied.json"] = try Kubeadm().configuration(node()).text
         #expect(try await run(Kubeadm().configure(node()), &disk, showsRendering: true) == [])
-        #expect(try await run(Kubeadm().configure(node(maxPods: 7)), &disk) == [Self.uploadConfig, Self.upgradeNode])
+        let changed = try await run(Kubeadm().configure(node(maxPods: 7)), &disk)
+        #expect(changed.contains(Self.upgradeWithEtcd) && !changed.contains(Self.upgradeNode), "\(changed)")
     }
 }
