@@ -62,11 +62,14 @@ struct ControlPlaneRules {
                 unblockedBy: unhealthy.map { "the etcd member of \($0) becomes healthy" } ?? Self.thirdMember))
     }
 
-    /// No other host that votes is about to go down. One that awaits quorum goes as soon as its agent sees fit.
+    /// No other host that votes is about to go down. One that awaits quorum goes as soon as its agent sees fit, also
+    /// if its member is still starting.
     var otherVotersStay: Verdict {
         let voting = quorum.healthyHosts
-        let leaving: [Availability] = [.cordoned, .disrupted, .awaitingQuorum, .outOfService, .leaving]
-        let other = hosts.first { $0.name != host && voting.contains($0.name) && leaving.contains($0.availability) }
+        let leaving: [Availability] = [.cordoned, .disrupted, .outOfService, .leaving]
+        let other = hosts.filter { $0.name != host }.first {
+            $0.availability == .awaitingQuorum || voting.contains($0.name) && leaving.contains($0.availability)
+        }
         guard voting.contains(host), let other else { return .allowed }
         return .blocked(
             Wait(

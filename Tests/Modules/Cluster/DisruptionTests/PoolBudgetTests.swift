@@ -104,6 +104,9 @@ import Testing
         Row(
             operation: .restartUnavailable, members: "+++", states: ["a": .disrupted],
             expected: "blocked: HostDisrupted"),
+        Row(
+            operation: .restartUnavailable, members: "-++++", states: ["a": .awaitingQuorum],
+            expected: "blocked: HostDisrupted"),
         Row(operation: .reload, members: "+++", states: ["a": .maintenance], expected: blocked),
         Row(operation: .remove, members: "++++", desiredSize: 3, expected: "allowed"),
         Row(operation: .remove, members: "++", desiredSize: 1, expected: "allowed"),
