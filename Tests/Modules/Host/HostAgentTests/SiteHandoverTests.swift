@@ -70,13 +70,15 @@ struct SiteHandoverTests {
         }
     }
 
-    @Test("A leader ends its term when its certificate is renewed, since its client has the former one")
+    @Test("A leader whose certificate is renewed keeps its lease with the new one")
     func followsRenewal() async throws {
-        let host = try makeHost("host-1")
+        var host = try makeHost("host-1")
+        let client = ScriptedHTTPClient { [site] in try await site.response(to: $0) }
+        host.clients[[4]] = client
         try await whileLeading(host) { _ in
             let renewed = TestHost.kubeconfig.replacing(Base64.encode([2]), with: Base64.encode([4]))
             try await host.files.writeDurably(TestHost.adminKubeconfigPath, Array(renewed.utf8), mode: 0o600)
-            try await host.passTime { host.addressChanges.starts(with: [taken, deleted, taken]) }
+            try await host.passTime { client.calls.contains { $0.method == "PUT" && $0.url.contains("/leases/") } }
         }
     }
 
@@ -138,6 +140,8 @@ struct SiteHandoverTests {
         try await whileLeading(host) { group in
             group.addTask { try await handover.perform(upgrade) { await Signal().wait() } }
             try await untilWaitingForSuccessor(host)
+            host.time.pass(EndpointPolicy.successorTimeout)
+            try await until { host.addressChanges.starts(with: [taken, deleted]) }
             try await host.passTime { host.addressChanges.starts(with: [taken, deleted, taken]) }
         }
     }

@@ -62,6 +62,8 @@ struct TestHost {
     let restarts = RecordedRestarts()
     /// Whether the executor requests settings, instead of using only their local copies.
     var hasOwner = false
+    /// Other clients than `httpClient`, by the client certificate that they present.
+    var clients: [[UInt8]: ScriptedHTTPClient] = [:]
 
     init(
         files: [String: String] = [:],
@@ -85,7 +87,7 @@ struct TestHost {
             bootLoader: bootLoader,
             power: power, time: skippingTime ?? time as any TimeSource, balancer: balancer,
             announcer: announcer, random: Zeros(),
-            httpClient: { [httpClient] _ in httpClient })
+            httpClient: { [httpClient, clients] in clients[$0.certificate] ?? httpClient })
     }
 
     var logger: Logger { Logger(label: "test") { _ in SwiftLogNoOpLogHandler() } }
