@@ -9,9 +9,17 @@ extension Kubeadm {
     public var changesAddresses: Bool { true }
 
     public func prepareAddress(_ node: NodeSpecification) throws -> [HostStep] {
+        // The leader sends a snapshot only to the URL that it knows. A member that needs one after its reboot could
+        // not catch up far enough to propose the change.
+        var early = updatePeerURL(node, through: "127.0.0.1", timeout: HostStep.commandTimeout)
+        early.mayFail = true
+        return try writeAddress(node, beforeManifests: [early])
+    }
+
+    private func writeAddress(_ node: NodeSpecification, beforeManifests: [HostStep] = []) throws -> [HostStep] {
         var steps = try [invalidate(.address, node), clearApplied] + files(node)
         if node.role == .controlPlane {
-            steps += try issueServerCertificates(node)
+            steps += try issueServerCertificates(node) + beforeManifests
             steps.append(HostStep("write the manifest of etcd", renderEtcd, onlyIf: Self.canRenderEtcd))
         }
         if node.runsAPIServer {
@@ -29,8 +37,9 @@ extension Kubeadm {
     /// Returns the whole change, which is skipped on a node that has its address.
     func changeAddress(_ node: NodeSpecification) throws -> [HostStep] {
         let record = try record(of: .address, node)
-        let member = node.role == .controlPlane ? [updatePeerURL(node), waitForEtcd(node)] : []
-        let steps = try prepareAddress(node) + [restartKubelet] + member + [confirm(.address, node)]
+        let update = updatePeerURL(node, through: node.urlHost, timeout: Self.stepTimeout)
+        let member = node.role == .controlPlane ? [update, waitForEtcd(node)] : []
+        let steps = try writeAddress(node) + [restartKubelet] + member + [confirm(.address, node)]
         return steps.skipped(if: [.fileIs(record)]).map { step in
             var step = step
             step.onlyIf.insert(.fileExists(record.path), at: 0)
@@ -40,15 +49,15 @@ extension Kubeadm {
 
     /// The other members cannot dial this one until they have its new URL. It can dial them, and that is enough to
     /// propose the change (https://etcd.io/docs/v3.6/op-guide/runtime-configuration/#update-advertise-peer-urls).
-    private func updatePeerURL(_ node: NodeSpecification) -> HostStep {
+    private func updatePeerURL(_ node: NodeSpecification, through host: String, timeout: Duration) -> HostStep {
         let pki = Self.certificateDirectory + "/etcd"
         let script = """
-            export ETCDCTL_ENDPOINTS='https://\(node.urlHost):2379' ETCDCTL_CACERT=\(pki)/ca.crt
+            export ETCDCTL_ENDPOINTS='https://\(host):2379' ETCDCTL_CACERT=\(pki)/ca.crt
             export ETCDCTL_CERT=\(pki)/healthcheck-client.crt ETCDCTL_KEY=\(pki)/healthcheck-client.key
             until id=$(etcdctl endpoint status | cut -d , -f 2 | tr -d ' ') && [ -n "$id" ] &&
                 etcdctl member update "$id" --peer-urls='https://\(node.urlHost):2380'
             do sleep 2; done
             """
-        return HostStep("give the etcd member its new peer URL", .shell(script, timeout: Self.stepTimeout))
+        return HostStep("give the etcd member its new peer URL", .shell(script, timeout: timeout))
     }
 }

@@ -420,7 +420,9 @@ struct KubeadmTests {
         let node = Self.node { $0.address = "fd00::21" }
         let record = HostFile(
             path: "/etc/kubernetes/corbel/address-applied.json", text: "[\"fd00::21\"]\n", mode: 0o600)
-        #expect(!lines(try Kubeadm().prepareAddress(node)).contains { $0.hasPrefix("wait") })
+        let before = lines(try Kubeadm().prepareAddress(node))
+        #expect(!before.contains { $0.hasPrefix("wait") })
+        #expect(before.contains { $0.contains("127.0.0.1:2379") && $0.contains("--peer-urls='https://[fd00::21]") })
         let steps = try Kubeadm().configure(node)
         let update = try #require(lines(steps).firstIndex { $0.contains("--peer-urls='https://[fd00::21]:2380'") })
         #expect(!lines(steps).prefix(update).contains { $0.hasPrefix("wait") })
