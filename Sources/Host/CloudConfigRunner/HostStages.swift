@@ -119,8 +119,10 @@ public struct HostStages: Sendable {
         }
     }
 
-    /// Runs only those actions of the boot stages and of `reconcile` that write a needed path which does not exist.
-    func writeMissingFiles(from sources: [StageSource], isNeeded: (String) -> Bool) async throws {
+    /// Runs only those actions of the boot stages and of `reconcile` that write a needed path, if that does not exist
+    /// or the documents have edited it since the boot.
+    func writeFiles(from sources: [StageSource], isNeeded: (String) -> Bool) async throws {
+        let edited = try await recordEditedPaths(in: sources, isNeeded: isNeeded)
         for source in sources {
             let data = try source.userData()
             for (plan, isPerInstance) in [(data.perInstance, true), (data.perBoot, false)] {
@@ -128,7 +130,7 @@ public struct HostStages: Sendable {
                 for stage in BootStages.all + [.reconcile] {
                     for step in plan.steps(for: stage) {
                         var part = step
-                        part.actions = try await missing(step.actions, isNeeded)
+                        part.actions = try await due(step.actions, edited: edited, isNeeded)
                         // It may depend on another step. If it is really needed, its absence fails the update.
                         part.isOptional = true
                         if part.actions.isEmpty { continue }
@@ -141,12 +143,33 @@ public struct HostStages: Sendable {
         }
     }
 
-    private func missing(_ actions: [StageAction], _ isNeeded: (String) -> Bool) async throws -> [StageAction] {
+    /// Returns the needed paths to which `sources` give other content than the boot did, and those of earlier calls,
+    /// which a rollback has to write again. Any other file stays, since a command of a stage may have completed it.
+    private func recordEditedPaths(in sources: [StageSource], isNeeded: (String) -> Bool) async throws -> Set<String> {
+        func writes(in sources: [StageSource]) throws -> [ChangeOwner] {
+            try sources.flatMap(ChangeOwner.all(in:)).filter { $0.kind == .replace && $0.stage != .reconcile }
+        }
+        let started = Dictionary(grouping: try writes(in: await boot.documents().sources), by: \.id)
+        let changed = try writes(in: sources).filter { write in
+            started[write.id]?.contains { $0.action.input == write.action.input } == false
+        }
+        let listed = (try? await files.read(HostFile.editedListPath, limit: 1 << 20)) ?? []
+        let earlier = Set(String(repairing: listed).split(separator: "\n").map(String.init))
+        let all = earlier.union(changed.flatMap(\.paths).filter(isNeeded))
+        if all != earlier {
+            let text = all.sorted().joined(separator: "\n")
+            try await files.writeDurably(HostFile.editedListPath, Array(text.utf8), mode: 0o600)
+        }
+        return all
+    }
+
+    private func due(
+        _ actions: [StageAction], edited: Set<String>, _ isNeeded: (String) -> Bool
+    ) async throws -> [StageAction] {
         var found: [StageAction] = []
         for action in actions {
-            if let path = action.change?.paths.first(where: isNeeded), try await !files.exists(path) {
-                found.append(action)
-            }
+            guard let path = action.change?.paths.first(where: isNeeded) else { continue }
+            if try await !files.exists(path) || edited.contains(path) { found.append(action) }
         }
         return found
     }

@@ -55,15 +55,15 @@ public struct StageOccasions: Sendable {
         try await boot.propose(documents, own: stages.ownSources(), for: effects.slots.bootedSlot())
     }
 
-    /// Writes the missing files of the stages that Kubernetes' settings name, or whose directory they name. A new host
-    /// runs its stages first, but an update applies the settings before the boot that runs them.
+    /// Writes the new and edited files of the stages that Kubernetes' settings name, or whose directory they name. A
+    /// new host runs its stages first, but an update applies the settings before the boot that runs them.
     public func provideFiles(namedIn settings: JSONValue, from documents: StageDocuments) async throws {
         let named = settings.encodedText.matches(of: /["=](\/[^",]*[^",\/])/).map(\.output.1)
         if named.isEmpty { return }
         let isNamed = { (path: String) in named.contains { "\(path)/".hasPrefix("\($0)/") } }
         // A rollback must not apply a patch of the revision that has failed.
         try await stages.reconciler.reconcile([.boot, .reconcile], with: documents.sources, only: isNamed)
-        try await stages.writeMissingFiles(from: documents.sources, isNeeded: isNamed)
+        try await stages.writeFiles(from: documents.sources, isNeeded: isNamed)
     }
 
     /// Ends the trial of new stages once no task is in progress that could still roll them back.

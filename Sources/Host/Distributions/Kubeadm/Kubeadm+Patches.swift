@@ -5,6 +5,8 @@ import HostStateMachine
 /// directory for its own patches, these go there.
 extension Kubeadm {
     fileprivate static let patchDirectory = stateDirectory + "/patches"
+    /// The checksums of the layer's own patches, as `sha256sum` prints them.
+    private static let patchSums = stateDirectory + "/patches-applied"
 
     /// Lets etcd's pod use the reserved blocks of the data partition.
     private static var etcdPatch: JSONValue {
@@ -43,6 +45,43 @@ extension Kubeadm {
                 return HostStep("write \(path)", .writeFile(file), mayFail: directory != Self.patchDirectory)
             }
         }
+    }
+
+    /// Marks the configuration as not applied if the layer's own patches have changed, so that kubeadm runs again.
+    ///
+    /// That restarts components, so it looks only after a boot, and after an update has edited a file for the next one.
+    func comparePatches(_ node: NodeSpecification) throws -> [HostStep] {
+        guard let directory = try ownPatches(node) else { return [] }
+        let sums = Self.patchSums
+        let marker = "/run/corbel/patches-compared"
+        let script = """
+            set -eu
+            [ ! -e \(marker) ] || [ ! -e \(sums) ] || [ -e \(HostFile.editedListPath) ] || exit 0
+            (cd "$1" && sha256sum -- *) 2> /dev/null | sed '/-corbel+strategic.json$/d' > \(sums).next
+            if [ -e \(sums) ] && ! cmp -s \(sums) \(sums).next; then
+                [ "$(grep '  etcd' \(sums))" = "$(grep '  etcd' \(sums).next)" ] ||
+                    : > \(try record(of: .etcd, node).path)
+                rm -f \(Self.appliedPath)
+            fi
+            sync
+            mv \(sums).next \(sums)
+            touch \(marker)
+            """
+        let command = ["sh", "-c", script, "sh", directory]
+        return [HostStep("compare the layer's patches", .run(command, timeout: Self.stepTimeout))]
+    }
+
+    /// Removes what `comparePatches` has recorded, if the layer has no patches any more.
+    func forgetPatches(_ node: NodeSpecification) throws -> [HostStep] {
+        guard try ownPatches(node) == nil else { return [] }
+        return [HostStep("forget the layer's patches", .remove(path: Self.patchSums))]
+    }
+
+    /// Returns the directory of the layer's patches for this node; `nil` if it names none.
+    private func ownPatches(_ node: NodeSpecification) throws -> String? {
+        let values = try KubeadmValues(node)
+        let directory = node.role == .controlPlane ? values.initPatches : values.joinPatches
+        return directory == Self.patchDirectory ? nil : directory
     }
 
     /// Removes Corbel's patches from the directories that the applied configuration names, and the new one does not.

@@ -239,7 +239,7 @@ extension Kubeadm {
 
     /// Comes before any step that changes the node. It needs neither kubelet nor an API server.
     private func beginChange(_ node: NodeSpecification) throws -> [HostStep] {
-        let steps = try [clearApplied, adopt(.kubeProxy, node), invalidate(.kubeProxy, node)]
+        let steps = try [clearApplied, adopt(.kubeProxy, node), invalidate(.kubeProxy, node)] + forgetPatches(node)
         guard node.role == .controlPlane else { return steps }
         return try [removeFormerPatches] + steps + issueServerCertificates(node)
     }

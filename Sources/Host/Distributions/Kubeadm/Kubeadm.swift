@@ -120,7 +120,8 @@ extension Kubeadm {
     /// Writes the files that kubeadm and the API server read, apart from those whose inputs do not exist yet.
     func files(_ node: NodeSpecification) throws -> [HostStep] {
         [HostStep("write \(Self.configurationPath)", .writeFile(try configuration(node)))] + clientCAs(node)
-            + (node.role == .controlPlane ? Self.hardening.writePolicies : []) + (try writePatches(node))
+            + (node.role == .controlPlane ? Self.hardening.writePolicies : [])
+            + (try writePatches(node) + comparePatches(node))
     }
 
     /// Does the same as `clientCAs` before kubeadm has created the cluster's own CA.

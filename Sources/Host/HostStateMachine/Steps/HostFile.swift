@@ -2,6 +2,9 @@ import CorbelAPI
 
 /// A file that the agent installs atomically: it writes a temporary file next to the path, then renames it.
 public struct HostFile: Sendable, Hashable {
+    /// Lists the files of boot stages that an update has edited since the boot, because Kubernetes' settings name them.
+    public static let editedListPath = "/run/corbel/edited-files"
+
     public var path: String
     public var content: [UInt8]
     /// Permission bits, such as `0o600`.

@@ -34,6 +34,26 @@ struct RemovedStepTests {
         }
     }
 
+    @Test("An update writes an edited file of Kubernetes before the boot, and its rollback writes the former one")
+    func writesEditedFiles() async throws {
+        func document(_ content: JSONValue) -> JSONValue {
+            writing([["path": "/root/patch", "content": content], ["path": "/root/other", "content": content]])
+        }
+        try await ScratchSystem.with { system in
+            try await boot(system, document("a"))
+            try await system.shell("printf completed > /root/patch")
+            try await files.makeDirectory("/root", mode: 0o700)
+            try await files.writeDurably("/root/patch", [], mode: 0o600)
+            let stages = HostStages(files: files, commands: system, logger: logger)
+            for (content, expected) in [("a", "completeda"), ("b", "ba"), ("a", "aa")] {
+                let sources = StageDocuments(userData: document(.string(content))).sources
+                try await stages.writeFiles(from: sources) { $0 == "/root/patch" }
+                let found = try await system.shell("cat /root/patch /root/other")
+                #expect(found == expected)
+            }
+        }
+    }
+
     @Test("A host without the steps equals one that never had them")
     func leavesNoTrace() async throws {
         let unit = "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=till.target\n"

@@ -18,6 +18,7 @@ from . import revert, site_properties
 IS_SMALL = True
 SETTINGS = Path(__file__).parents[1] / "convergence.yaml"
 VERSION = "1.0.1"
+LAYERS = ["os", "k8s"]
 
 
 def run(test: Scenario):
@@ -29,7 +30,7 @@ def run(test: Scenario):
     lab.hub.apply(site_properties.secret())
     with site_properties.proxy(test):
         created = create(test)
-        profile, cluster = lab.change(VERSION, **{key: {"values": json.dumps(settings[key])} for key in ["os", "k8s"]})
+        profile, cluster = lab.change(VERSION, **{key: {"values": json.dumps(settings[key])} for key in LAYERS})
         cluster["spec"]["site"] = settings["site"]
         test.roll_out(test.propose([profile, cluster]), "--downtime")
         updated = settled(test)
@@ -40,6 +41,17 @@ def run(test: Scenario):
         discard(test)
         new = create(test, profiles=[{"name": PROFILE, "version": VERSION}], site=settings["site"])
         check_equal(test, "the updated cluster equals one that is created with B", new, updated)
+        edit_patch(test, settings)
+
+
+def edit_patch(test: Scenario, settings: dict):
+    """Changes only a file of the OS layer, and nothing in `cluster.config`."""
+    values = {key: json.dumps(settings[key]).replace("minReadySeconds: 2", "minReadySeconds: 3") for key in LAYERS}
+    profile, cluster = test.lab.change("1.0.2", **{key: {"values": text} for key, text in values.items()})
+    cluster["spec"]["site"] = settings["site"]
+    test.roll_out(test.propose([profile, cluster]), "--downtime")
+    spec = test.lab.site.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns")["spec"]
+    test.check("an edited patch of kubeadm takes effect", spec["minReadySeconds"] == 3)
 
 
 def create(test: Scenario, **fields) -> State:
