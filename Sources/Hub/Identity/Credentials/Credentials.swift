@@ -108,7 +108,11 @@ struct Credentials: Sendable {
         } else if let user = try await store.find(User.self, object.holder.name, of: object.tenant),
             user.uid == object.holder.uid, !user.isDisabled
         {
-            if object is Session, try await SecondFactors(store: store).isMissing(for: user) { return nil }
+            if object is Session, try await SecondFactors(store: store).isMissing(for: user) {
+                // It would be valid again if the tenant dropped the requirement. `removeExpired` tries again.
+                _ = try? await store.delete(object)
+                return nil
+            }
             identity = try await store.identity(of: user)
         }
         identity?.extra = [CredentialID.extraKey: [CredentialID(Kind.credentialKind, name: object.name).description]]
@@ -139,7 +143,8 @@ struct Credentials: Sendable {
         }
     }
 
-    /// Removes what has expired, and the hashes of objects that are gone.
+    /// Removes what has expired, the sessions that lack a required second factor, and the hashes of objects that are
+    /// gone.
     func removeExpired() async throws {
         // An object is stored before its hash, so reading in the other order finds the object of every hash in use.
         let hashes = try await store.hashes.all()
@@ -152,6 +157,10 @@ struct Credentials: Sendable {
         for hash in hashes where !uids.contains(hash.name) { try await store.hashes.remove(hash) }
         for factor in factors where !uids.contains(factor.name) { try await store.secondFactors.remove(factor) }
         for session in sessions where session.hasEnded(at: now) { try await store.delete(session) }
+        let signedIn = Set(sessions.map(\.holder.uid))
+        for user in users where signedIn.contains(user.uid) {
+            if try await SecondFactors(store: store).isMissing(for: user) { try await delete(Session.self, of: user) }
+        }
         for key in keys where key.hasEnded(at: now - Self.expiredKeyRetention) { try await store.delete(key) }
     }
 }

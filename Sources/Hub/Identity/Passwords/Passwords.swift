@@ -22,7 +22,7 @@ struct Passwords: Sendable {
     ///
     /// - Parameter newKey: The key of the second factor, for a user who needs one and has none yet.
     /// - Throws: ``refusal``, after the same time whatever was wrong. After the right password, `invalid` for the field
-    ///   `code` if that is missing or wrong, which counts toward a lockout too.
+    ///   `code` if that is missing or wrong. A wrong one counts toward a lockout too.
     func signIn(
         _ name: String, of tenant: TenantName, password: String, code: String, newKey: String,
         from origin: Credentials.Origin
@@ -30,6 +30,13 @@ struct Passwords: Sendable {
         let user = try await store.find(User.self, name, of: tenant)
         let hash = try await storedHash(of: user)
         guard try await check(password, hash, of: user), let user else { throw Self.refusal }
+        // Clients send the password alone to learn whether they need a code, which guesses nothing.
+        if code.isEmpty {
+            try await store.changeStatus(of: user) { user in
+                user.uncountAttempt()
+                return true
+            }
+        }
         if try await secondFactors.isMissing(for: user) {
             guard !newKey.isEmpty else { throw StatusError(proposingSecondFactor: secondFactors.proposeKey()) }
             // They began without a code, and would otherwise be valid again.

@@ -17,6 +17,12 @@ extension User {
         return true
     }
 
+    /// Takes back one counted attempt, and a lockout that would not have begun without it.
+    mutating func uncountAttempt() {
+        self.failedAttempts = self.lockedUntil == nil ? max(self.failedAttempts - 1, 0) : Self.attemptLimit - 1
+        self.lockedUntil = nil
+    }
+
     mutating func liftLockout() {
         self.failedAttempts = 0
         self.lockedUntil = nil

@@ -41,7 +41,10 @@ struct SecondFactorTests {
         var tenant = Tenant(name: "acme")
         tenant.requiresSecondFactor = true
         _ = try await hub.client.create(tenant, by: "test")
+        let sessions = try await hub.client.list(Session.self).count
         #expect(await hub.user(of: earlier) == nil)
+        #expect(try await hub.client.list(Session.self).count == sessions - 1, "the session has ended for good")
+        for _ in 0..<User.attemptLimit { #expect(await signIn("")?.proposedSecondFactor != nil) }
 
         let accounts = hub.accounts()
         #expect(await failure { try await accounts.signIn("ada", password: "wrong") }?.proposedSecondFactor == nil)
@@ -71,7 +74,10 @@ struct SecondFactorTests {
     @Test("Wrong codes lock a user out, and a wrong password reveals no second factor")
     func locksOut() async {
         #expect(await failure { try await hub.signIn(password: "wrong") } == Passwords.refusal)
-        for wrong in ["", "12345", "abcdef", code(in: 600)] { #expect(await signIn(wrong)?.needsOneTimeCode == true) }
+        // A missing code neither counts, nor makes up for a wrong one.
+        for wrong in ["", "", "12345", "", "abcdef", code(in: 600), "", "", "0"] {
+            #expect(await signIn(wrong)?.needsOneTimeCode == true)
+        }
         #expect(await signIn(code()) == Passwords.refusal)
     }
 
