@@ -119,8 +119,14 @@ public struct HostRequest: Sendable {
         set { content.response = newValue }
     }
 
-    /// The merge patch that writes the request into its EdgeHost, replacing an earlier one of its kind.
-    public var patch: JSONValue { ["metadata": ["annotations": [kind.annotation: .string(json.encodedText)]]] }
+    /// The merge patch that writes the request into its EdgeHost, replacing an earlier one of its kind. A restart and
+    /// a power-off also replace each other, since only one of them can end the boot.
+    public var patch: JSONValue {
+        var annotations: JSONValue = [kind.annotation: .string(json.encodedText)]
+        if kind == .restart { annotations[Kind.powerOff.annotation] = JSONValue.null }
+        if kind == .powerOff { annotations[Kind.restart.annotation] = JSONValue.null }
+        return ["metadata": ["annotations": annotations]]
+    }
 
     /// The merge patch that removes the request from its EdgeHost.
     var removal: JSONValue { ["metadata": ["annotations": [kind.annotation: .null]]] }

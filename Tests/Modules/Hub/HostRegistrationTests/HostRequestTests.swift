@@ -44,6 +44,15 @@ struct HostRequestTests {
         try await hub.client.find(try await hub.host("h").logsKey).map(Secret.init(_:))
     }
 
+    @Test("A restart and a power-off replace each other", arguments: [false, true])
+    func replacesRestart(staysOff: Bool) async throws {
+        for isOff in [!staysOff, staysOff] {
+            try await submit(.restart(endingBoot: "1", staysOff: isOff, id: "a", expires: hub.clock.now + .seconds(60)))
+        }
+        let host = try await hub.host("h")
+        #expect((host.request(.powerOff) != nil) == staysOff && (host.request(.restart) == nil) == staysOff)
+    }
+
     @Test("The host receives each request until it has responded")
     func deliversUntilResponse() async throws {
         #expect(try await received() == nil)
