@@ -55,6 +55,7 @@ struct PaletteKeys {
             "the RegistrationToken decides whether a host is approved"
         ),
         (["site.clusterId", "site.clusterName"], "name the host in a pool of its EdgeCluster"),
+        (["site.twoNode"], "two servers need a witness; see docs/how-to/survive-the-loss-of-a-server.md"),
         (["site.remoteShell"], "the role host-shell allows shells, and the local UI can forbid them on a host"),
     ]
 
@@ -160,8 +161,11 @@ struct PaletteKeys {
         }
         guard isStatic else { return interface }
         let address = entry["ipAddress"]?.stringValue ?? ""
-        let suffix = address.contains("/") ? nil : entry["mask"].map { "/\(Self.prefixLength(ofMask: $0))" }
-        interface["addresses"] = [.string(address + (suffix ?? ""))]
+        let suffix = entry["mask"].flatMap { $0.isNull || $0 == "" ? nil : "/\(Self.prefixLength(ofMask: $0))" } ?? ""
+        if address.contains("/"), !address.hasSuffix(suffix) {
+            warnings.append("\(path).mask: has no effect: ipAddress has a prefix length")
+        }
+        interface["addresses"] = [.string(address.contains("/") ? address : address + suffix)]
         if let gateway = entry["gateway"], !gateway.isNull { interface["gateway"] = gateway }
         return interface
     }

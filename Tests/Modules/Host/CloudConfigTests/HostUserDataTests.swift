@@ -61,6 +61,11 @@ struct HostUserDataTests {
             ("stylus: {localUI: {port: 1}, includeTui: true}", "stylus.includeTui"),
             ("stylus: {localUI: {login: {disableRateLimiting: true}}}", "stylus.localUI.login"),
             ("stylus: {site: {name: $random}}", "stylus.site.name"),
+            ("stylus: {site: {twoNode: true}}", "stylus.site.twoNode"),
+            (
+                "stylus: {site: {network: {interfaces: {e0: {type: static, ipAddress: 10.0.0.5/24, mask: 16}}}}}",
+                "stylus.site.network.interfaces.e0.mask"
+            ),
             ("stylus: {site: {caCerts: [todo]}}", "stylus.site.caCerts[0]"),
             ("{stylus: {site: {name: a}}, corbel: {name: b}}", "stylus.site.name"),
             (
