@@ -29,7 +29,8 @@ struct TokenList: Sendable {
         if tokens.isEmpty {
             HTML.paragraph("There is no token. Create one above, or approve each machine by its pairing code.")
         } else {
-            HTML.table(["Token", "State", "Hosts", "Approval", "Expires", "Labels", ""], tokens.map(cells))
+            HTML.table(
+                ["Token", "State", "Hosts", "Limited to", "Approval", "Expires", "Labels", ""], tokens.map(cells))
         }
         if tokens.count == Self.limit { HTML.detail("There may be more: `corbel token list` shows all.") }
     }
@@ -37,9 +38,12 @@ struct TokenList: Sendable {
     private func cells(_ token: RegistrationToken) -> [HTML] {
         let state = token.state(at: now)
         let uses = "\(token.uses)" + (token.maxUses.map { " of \($0)" } ?? "")
+        let limits = (token.clusterName.map { ["the hosts of \($0)"] } ?? []) + token.hostNames
         let deletion = ConsolePath.of(["registration", "tokens", token.namespace, token.name, "delete"])
         return [
             .code(token.name), .badge(state.rawValue, state == .valid ? .success : .neutral), HTML(text: uses),
+            token.isLimited
+                ? .tags(limits.count > 5 ? limits.prefix(4) + ["\(limits.count - 4) more"] : limits) : HTML(),
             HTML(text: token.approves ? "Automatic" : "Manual"), HTML(text: token.expires?.dateAndTime ?? ""),
             .tags(LabelLines.lines(of: token.hostLabels)),
             mayDelete ? .button("Delete", link: deletion, style: .small) : HTML(),
