@@ -35,10 +35,13 @@ def run(test: Scenario):
     for host in hosts[:2]:
         host.power_on()
     test.expect("the API responds once etcd has a quorum", lambda: (bool(test.lab.nodes()), ""))
+    # Kubernetes later evicts the web application from a host that is late, since it tolerates that for only 20 s.
+    test.check("every pod is where it was", placement(test) == before, placement(test).items() ^ before.items())
     hosts[2].power_on()
     checks.expect_rejoined(test, hosts)
     test.expect_green()
-    test.check("every pod is where it was", placement(test) == before, placement(test).items() ^ before.items())
+    moved = [name for name, _ in placement(test).items() ^ before.items() if not name.startswith("web-")]
+    test.check("the pods with Kubernetes' default tolerations stay there", not moved, moved or "")
     steps = [(hosts[0], "till-hook"), (hosts[0], "till"), (hosts[1], "disk")]
     times = [int(host.run("stat", "--format=%Y", f"{DATA}/{name}")) for host, name in steps]
     is_ordered = times[0] + FLUSH_SECONDS <= times[1] <= times[2]
