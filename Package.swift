@@ -617,8 +617,8 @@ let package = Package(
         tests(
             "Modules/Cluster/ProvidersTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "Providers", "Provisioning", "TestSupport",
-                cryptoExtras,
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "KubeClient", "Providers", "Provisioning",
+                "TestSupport", cryptoExtras, logging,
             ]),
         tests("Modules/Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Modules/Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),

@@ -11,7 +11,7 @@ struct RedfishTests {
     private static let recordings = ProcessInfo.processInfo.environment["CORBEL_BMCS"]
 
     /// Returns a running server, with other values for some properties of its system.
-    private static func server(_ changes: JSONObject = [:]) -> FakeBMC.State {
+    static func server(_ changes: JSONObject = [:]) -> FakeBMC.State {
         var system: JSONValue = [
             "PowerState": "On", "@odata.etag": "W/\"1\"", "VirtualMedia": ["@odata.id": "/media"],
             "Boot": boot(["Pxe", "Cd", "UsbCd"]), "Actions": resets(["On", "ForceOff", "GracefulShutdown"]),

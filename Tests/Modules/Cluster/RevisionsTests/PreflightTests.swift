@@ -121,6 +121,35 @@ struct PreflightTests {
     }
 
     @Test(
+        "A member gets another address, unless that is taken, of another family, or comes with an OS image",
+        arguments: [
+            ("192.0.2.21", false, "after an etcd snapshot"), ("192.0.2.10", false, "but the endpoint has"),
+            ("192.0.2.12", false, "but m2 has"), ("fd00::21", false, "another IP family"),
+            ("192.0.2.21", true, "also changes its OS image"),
+        ])
+    func checksNewAddresses(address: String, changesImage: Bool, fact: String) throws {
+        var site = Site()
+        site.cluster.spec["pools"] = [["name": "m", "role": "control-plane", "hosts": ["m1", "m2", "m3"]]]
+        for (name, own) in [("m1", "192.0.2.11"), ("m2", "192.0.2.12")] {
+            site.change(name) { host in
+                host.address = own
+                host.siteStatus.isMember = true
+            }
+        }
+        var old = RevisionFixture().revision
+        var new = RevisionFixture().with { if changesImage { $0["os"].packVersion = "2.2.0" } }.revision
+        old.settings.hosts = [.init(json: ["name": "m1", "site": ["properties": ["nodeAddresses": ["192.0.2.11"]]]])]
+        new.settings.hosts = old.settings.hosts
+        new.settings.hosts[0].site.properties.nodeAddresses = [address]
+        let hosts = site.controlPlane.map { PlannedHost(name: $0, pool: "m", role: .controlPlane) }
+        let plan = UpdatePlan(from: old, to: new, hosts: hosts, pools: ["m"])
+        let findings = Preflight.addressChanges(of: site.hosts, by: plan, to: new, in: site.cluster)
+        try #require(findings.map(\.host) == ["m1"])
+        #expect(findings[0].message.contains(fact))
+        #expect((findings[0].severity == .blocks) == findings[0].message.contains(", but "))
+    }
+
+    @Test(
         "A joining host whose static address is the endpoint or another host's blocks",
         arguments: [("192.0.2.10", true), ("192.0.2.11", true), ("192.0.2.12", false)])
     func reportsStaticAddresses(address: String, conflicts: Bool) {

@@ -160,6 +160,21 @@ struct SettingsComponentTests {
         #expect(try await host.executor.settings.lastNode()?.administratorKeys == [])
     }
 
+    @Test("A host follows the hub to its new URL only if the hub responds there", arguments: [200, 404])
+    func followsHubURL(status: Int) async throws {
+        let url = "https://new.example:7443"
+        let host = try TestHost(files: TestHost.registeredFiles, responses: { _ in HTTPResponse(status: status) })
+        let controller = HubURLController(
+            configuration: host.configuration, hub: host.hub, files: host.files, logger: host.logger,
+            shutdown: Signal())
+        controller.hub.session.change { $0.announcedURL = url }
+        let hasFailed = (try? await controller.reconcile()) == nil
+        #expect(host.httpClient.calls.map(\.url).allSatisfy { $0.hasPrefix(url) })
+        let next = try await host.configuration.withAssignedHub(files: host.files, logger: host.logger)
+        #expect(next.hubURL == (status == 200 ? url : host.configuration.hubURL))
+        #expect(controller.shutdown.isSent == (status == 200) && hasFailed == (status != 200))
+    }
+
     @Test("A host saves the key that the hub has announced, and requests the announcement once")
     func followsHubKeys() async throws {
         let old = Signer()

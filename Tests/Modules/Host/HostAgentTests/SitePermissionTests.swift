@@ -32,7 +32,7 @@ struct SitePermissionTests {
 
     @Test("Viewers write nothing and read no Secrets, and read workloads until a layer exposes sensitive values")
     func viewersAreReadOnly() async throws {
-        try await SiteRoles.write(to: try controlPlane.client())
+        try await SiteRolesController(site: try controlPlane.client()).reconcile()
         let viewer = try controlPlane.client(as: "vera", groups: ["corbel:viewers"])
         for kind in [Node.groupKind, Pod.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
             // Roles are aggregated, and take effect, shortly after they are written.
