@@ -10,8 +10,8 @@ extension Kubeadm {
 
     public func prepareAddress(_ node: NodeSpecification) throws -> [HostStep] {
         // The leader sends a snapshot only to the URL that it knows. A member that needs one after its reboot could
-        // not catch up far enough to propose the change.
-        var early = updatePeerURL(node, through: "127.0.0.1", timeout: HostStep.commandTimeout)
+        // not catch up far enough to propose the change. This fails if the host has lost its old address already.
+        var early = updatePeerURL(node, through: "127.0.0.1", timeout: .seconds(15))
         early.mayFail = true
         return try writeAddress(node, beforeManifests: [early])
     }
