@@ -167,6 +167,7 @@ struct SettingsComponentTests {
         let controller = HubURLController(
             configuration: host.configuration, hub: host.hub, files: host.files, logger: host.logger,
             shutdown: Signal())
+        _ = try await controller.hub.register()
         controller.hub.session.change { $0.announcedURL = url }
         let hasFailed = (try? await controller.reconcile()) == nil
         #expect(host.httpClient.calls.map(\.url).allSatisfy { $0.hasPrefix(url) })
