@@ -155,7 +155,12 @@ public struct HostStages: Sendable {
         }
         let listed = (try? await files.read(HostFile.editedListPath, limit: 1 << 20)) ?? []
         let earlier = Set(String(repairing: listed).split(separator: "\n").map(String.init))
-        let all = earlier.union(changed.flatMap(\.paths).filter(isNeeded))
+        var all = earlier
+        for path in changed.flatMap(\.paths).filter(isNeeded) {
+            // A rollback would drop a new key with which the API server has encrypted Secrets meanwhile.
+            let content = String(repairing: (try? await files.read(path, limit: 1 << 20)) ?? [])
+            if !content.contains("EncryptionConfiguration") { all.insert(path) }
+        }
         if all != earlier {
             let text = all.sorted().joined(separator: "\n")
             try await files.writeDurably(HostFile.editedListPath, Array(text.utf8), mode: 0o600)

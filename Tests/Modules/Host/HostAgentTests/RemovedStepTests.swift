@@ -54,6 +54,21 @@ struct RemovedStepTests {
         }
     }
 
+    @Test("An update does not rewrite a file with the keys of Secrets before the boot")
+    func leavesEncryptionKeysToBoot() async throws {
+        let (old, new) = ("kind: EncryptionConfiguration # a", "kind: EncryptionConfiguration # b")
+        try await ScratchSystem.with { system in
+            try await boot(system, writing([["path": "/root/keys", "content": .string(old)]]))
+            try await files.makeDirectory("/root", mode: 0o700)
+            try await files.writeDurably("/root/keys", Array(old.utf8), mode: 0o600)
+            let next = StageDocuments(userData: writing([["path": "/root/keys", "content": .string(new)]]))
+            let stages = HostStages(files: files, commands: system, logger: logger)
+            try await stages.writeFiles(from: next.sources) { _ in true }
+            let found = try await system.shell("cat /root/keys")
+            #expect(found == old)
+        }
+    }
+
     @Test("A host without the steps equals one that never had them")
     func leavesNoTrace() async throws {
         let unit = "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=till.target\n"
