@@ -144,28 +144,36 @@ public struct HostStages: Sendable {
     }
 
     /// Returns the needed paths to which `sources` give other content than the boot did, and those of earlier calls,
-    /// which a rollback has to write again. Any other file stays, since a command of a stage may have completed it.
+    /// which a rollback has to write again. A file that a command may complete is left to the boot, which runs that.
     private func recordEditedPaths(in sources: [StageSource], isNeeded: (String) -> Bool) async throws -> Set<String> {
         func writes(in sources: [StageSource]) throws -> [ChangeOwner] {
             try sources.flatMap(ChangeOwner.all(in:)).filter { $0.kind == .replace && $0.stage != .reconcile }
         }
         let started = Dictionary(grouping: try writes(in: await boot.documents().sources), by: \.id)
-        let changed = try writes(in: sources).filter { write in
-            started[write.id]?.contains { $0.action.input == write.action.input } == false
-        }
+        let commands = try commandText(of: sources)
         let listed = (try? await files.read(HostFile.editedListPath, limit: 1 << 20)) ?? []
         let earlier = Set(String(repairing: listed).split(separator: "\n").map(String.init))
         var all = earlier
-        for path in changed.flatMap(\.paths).filter(isNeeded) {
-            // A rollback would drop a new key with which the API server has encrypted Secrets meanwhile.
-            let content = String(repairing: (try? await files.read(path, limit: 1 << 20)) ?? [])
-            if !content.contains("EncryptionConfiguration") { all.insert(path) }
+        for write in try writes(in: sources) {
+            guard let former = started[write.id]?.map(\.action.input), !former.contains(write.action.input) else {
+                continue
+            }
+            for path in write.paths where isNeeded(path) && !commands.contains(path.parentDirectory) {
+                let content = try? await files.read(path, limit: 1 << 20)
+                if former.contains(where: { $0.expanded() == content }) { all.insert(path) }
+            }
         }
         if all != earlier {
             let text = all.sorted().joined(separator: "\n")
             try await files.writeDurably(HostFile.editedListPath, Array(text.utf8), mode: 0o600)
         }
         return all
+    }
+
+    /// Returns the text of all boot actions whose changes are unknown, such as `commands`.
+    private func commandText(of sources: [StageSource]) throws -> String {
+        let steps = try sources.flatMap { try $0.allPlans() }.flatMap { BootStages.all.flatMap($0.steps(for:)) }
+        return String(repairing: steps.flatMap(\.actions).filter { $0.change == nil }.flatMap { $0.input.expanded() })
     }
 
     private func due(

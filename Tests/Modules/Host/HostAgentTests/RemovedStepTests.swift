@@ -34,38 +34,29 @@ struct RemovedStepTests {
         }
     }
 
-    @Test("An update writes an edited file of Kubernetes before the boot, and its rollback writes the former one")
-    func writesEditedFiles() async throws {
+    @Test(
+        "An update writes an edited file of Kubernetes before the boot, unless a command completes it",
+        arguments: [("a", "true", "ba"), ("completed", "true", "completeda"), ("a", "sed -i s/b/c/ /root/*", "aa")])
+    func writesEditedFiles(present: String, command: String, expected: String) async throws {
         func document(_ content: JSONValue) -> JSONValue {
-            writing([["path": "/root/patch", "content": content], ["path": "/root/other", "content": content]])
+            let files: JSONValue = [
+                ["path": "/root/patch", "content": content], ["path": "/root/other", "content": "a"],
+            ]
+            return ["stages": ["boot": [["files": files, "commands": [.string(command)]]]]]
         }
         try await ScratchSystem.with { system in
             try await boot(system, document("a"))
-            try await system.shell("printf completed > /root/patch")
+            try await system.shell("printf \(present) > /root/patch")
             try await files.makeDirectory("/root", mode: 0o700)
-            try await files.writeDurably("/root/patch", [], mode: 0o600)
+            try await files.writeDurably("/root/patch", Array(present.utf8), mode: 0o600)
             let stages = HostStages(files: files, commands: system, logger: logger)
-            for (content, expected) in [("a", "completeda"), ("b", "ba"), ("a", "aa")] {
+            // The last is the rollback.
+            for (content, expected) in [("a", present + "a"), ("b", expected), ("a", present + "a")] {
                 let sources = StageDocuments(userData: document(.string(content))).sources
                 try await stages.writeFiles(from: sources) { $0 == "/root/patch" }
                 let found = try await system.shell("cat /root/patch /root/other")
                 #expect(found == expected)
             }
-        }
-    }
-
-    @Test("An update does not rewrite a file with the keys of Secrets before the boot")
-    func leavesEncryptionKeysToBoot() async throws {
-        let (old, new) = ("kind: EncryptionConfiguration # a", "kind: EncryptionConfiguration # b")
-        try await ScratchSystem.with { system in
-            try await boot(system, writing([["path": "/root/keys", "content": .string(old)]]))
-            try await files.makeDirectory("/root", mode: 0o700)
-            try await files.writeDurably("/root/keys", Array(old.utf8), mode: 0o600)
-            let next = StageDocuments(userData: writing([["path": "/root/keys", "content": .string(new)]]))
-            let stages = HostStages(files: files, commands: system, logger: logger)
-            try await stages.writeFiles(from: next.sources) { _ in true }
-            let found = try await system.shell("cat /root/keys")
-            #expect(found == old)
         }
     }
 
