@@ -17,6 +17,9 @@ struct EdgeClusterStatus {
     /// Whether the status describes the current spec.
     private var isObserved = true
     private let storedLatestRevision: String?
+    /// The new pools that stay out of `status.pools` until the cluster runs with their values. Their hosts would
+    /// otherwise join with the cluster's OS image and settings, and get pods, only to be updated afterwards.
+    private var heldPools: [HostPool] = []
 
     init(_ cluster: EdgeCluster, in snapshot: Snapshot) {
         self.cluster = cluster
@@ -43,6 +46,10 @@ struct EdgeClusterStatus {
 
     mutating func record(_ claims: HostClaims, now: Timestamp) {
         waits += claims.waits
+        if let running: ClusterRevision = cluster.currentRevision.flatMap({ scope.find($0) }) {
+            let known = Set(cluster.claimedPools.map(\.id) + running.pools.map(\.id))
+            heldPools = cluster.pools.filter { !$0.overrides.isEmpty && !known.contains($0.id) }
+        }
         cluster.claimedPools = claims.accepted(cluster.hostPools).map { accepted in
             // A pool's values take effect only through a revision, and support bundles contain the status.
             var pool = accepted
@@ -57,6 +64,11 @@ struct EdgeClusterStatus {
         } else {
             set(.hostsClaimed, .isTrue, .claimed, "", now)
         }
+    }
+
+    /// Stops holding back the new pools whose values turn out to be those of the cluster.
+    mutating func acceptPools(withoutValuesIn next: ClusterRevision) {
+        heldPools.removeAll { pool in !next.pools.contains { $0.id == pool.id } }
     }
 
     mutating func record(profileProblems problems: [ProfileProblem], now: Timestamp) {
@@ -144,6 +156,7 @@ struct EdgeClusterStatus {
     func written(now: Timestamp) -> EdgeCluster {
         var written = cluster
         written.phase = phase
+        if !heldPools.isEmpty { written.claimedPools.removeAll { heldPools.map(\.id).contains($0.id) } }
         SiteReachability(of: cluster, in: scope.snapshot).adjustHealth(of: &written)
         written.epoch = cluster.epoch
         written.owner = cluster.owner
@@ -161,10 +174,16 @@ struct EdgeClusterStatus {
         }
         written.outdatedAgents = claimedHosts.filter { $0.agent?.has(.reservedNamespace) == false }.map(\.name).sorted()
         written.bmcs = claimedHosts.reduce(into: [:]) { $0[$1.name] = $1.bmc }
-        written.setWaits(waits, by: EdgeCluster.hubWaitAuthor, now: now)
+        written.setWaits(waits + heldPools.map(wait(forValuesOf:)), by: EdgeCluster.hubWaitAuthor, now: now)
         let new = Set(writtenUpdates.map(\.name))
         let all = updates.filter { !new.contains($0.name) } + writtenUpdates
         return ClusterConditions(of: written, updates: all, isResolving: isResolving).written(now: now)
+    }
+
+    private func wait(forValuesOf pool: HostPool) -> Wait {
+        Wait(
+            .updateInProgress, "the hosts of the new pool \(pool.name) join once the cluster has the pool's values",
+            on: cluster.key, unblockedBy: "the update with these values is approved, and completes")
     }
 
     /// The settings of the current revision that apply outside the members' tasks.

@@ -1,3 +1,4 @@
+import ClusterControllers
 import ControlLoop
 import ControllerTestSupport
 import CorbelAPI
@@ -72,6 +73,27 @@ struct SettingsTests {
         }
         #expect(updated.map { $0.hostName } == ["w"])
         #expect(updated.first?.running?.osImage == "registry/os:2.0.0@sha256:2.0.0")
+    }
+
+    @Test("The hosts of a new pool join with its values", arguments: [true, false])
+    func addsPool(hasOtherValues: Bool) {
+        var world = TestWorld.running(workers: ["w"])
+        world.edit { $0.pools.removeLast() }
+        world.run(rounds: 200) { $0.site.get(HostMachine.self, "edge-w") == nil }
+        world.edit { cluster in
+            let layers: JSONValue = [["name": "os", "values": "{}"]]
+            cluster.pools.append(HostPool(json: ["name": "gpu", "role": "worker", "hosts": ["w"], "layers": layers]))
+            if hasOtherValues { cluster.spec["variables", "workerOS"] = "2.0.0" }
+        }
+        world.run(rounds: 20)
+        if hasOtherValues {
+            #expect(world.site.get(HostMachine.self, "edge-w") == nil)
+            #expect(world.edgeCluster.hubWaits.contains { $0.message.contains("the new pool gpu") })
+            world.approve()
+        }
+        world.run(rounds: 200) { $0.site.get(HostMachine.self, "edge-w")?.running != nil }
+        let host = world.site.get(HostMachine.self, "edge-w")
+        #expect(host?.task?.type == .bootstrap && host?.running?.osImage.hasSuffix("2.0.0") == hasOtherValues)
     }
 
     @Test("A revert holds while the inputs keep the change, and ends with the next one")
