@@ -219,7 +219,11 @@ public struct EdgeClusterReconciler: Reconciler {
         if let renewal = input.noteRenewals(at: now) { decision.requeue(after: min(renewal - now, .seconds(86_400))) }
         status.record(layersWithSecrets: history.layersWithSecrets)
         let settings = settings(of: cluster, in: snapshot)
-        switch history.completing(resolver.resolve(input), of: cluster, with: settings) {
+        let resolution = history.completing(resolver.resolve(input), of: cluster, with: settings)
+            .checkingEncryptionKeys(
+                of: cluster, among: history.all, running: history.running,
+                secret: { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }, readYAML: readYAML)
+        switch resolution {
         case .pending:
             if cluster.observedGeneration < cluster.generation { resolver.expedite(cluster.key) }
             // A revision is announced together with its update, which takes a resolution.

@@ -28,9 +28,12 @@ struct UserDataDocument {
     private let previous: JSONValue?
 
     init(of cluster: EdgeCluster, in snapshot: Snapshot, _ readYAML: YAMLReader) {
+        self.init(of: cluster, secret: { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }, readYAML)
+    }
+
+    init(of cluster: EdgeCluster, secret find: (String) -> Secret?, _ readYAML: YAMLReader) {
         self.cluster = cluster
-        let present: Secret? = snapshot.get(
-            Secret.self, namespace: cluster.namespace, name: EdgeCluster.userDataDocumentName(cluster.name))
+        let present = find(EdgeCluster.userDataDocumentName(cluster.name))
         stored = present.flatMap { secret in
             secret.ownerReferences.contains { $0.uid == cluster.uid } ? secret : nil
         }
@@ -44,7 +47,7 @@ struct UserDataDocument {
                 on: present.key, unblockedBy: "the Secret \(present.name) is deleted, or created under another name")
             return
         }
-        guard let secret: Secret = snapshot.get(Secret.self, namespace: cluster.namespace, name: name) else {
+        guard let secret = find(name) else {
             blocker = Wait(
                 .userDataMissing, "the Secret \(name), which spec.userDataFrom names, does not exist", on: key,
                 unblockedBy: "the Secret \(name) is created")

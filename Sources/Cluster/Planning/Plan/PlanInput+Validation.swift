@@ -59,7 +59,7 @@ extension PlanInput {
             .compactMap { name in name.flatMap { projectSecrets[$0] } }
     }
 
-    private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {
+    static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {
         do {
             return try JSONValue(yaml: text)
         } catch {

@@ -131,7 +131,10 @@ struct PlanInput: Sendable {
             case .resolved(let resolved):
                 let reverted = resolved.reverted(
                     in: cluster, among: ownRevisions, running: running,
-                    newestKubernetes: origins.newestKubernetes(on: hosts))
+                    newestKubernetes: origins.newestKubernetes(on: hosts)
+                ).checkingEncryptionKeys(
+                    of: cluster, among: ownRevisions, running: before?.currentRevision == nil ? nil : current,
+                    secret: { projectSecrets[$0] }, readYAML: Self.readYAML)
                 if case .resolved(let content) = reverted { return content }
                 problems = reverted.problems.map(\.description)
             case .invalid(let found): problems = found
