@@ -19,13 +19,16 @@ public struct AppliedObject: Sendable, Hashable {
     /// added them.
     var keptHosts: [String] = []
 
-    /// What the user has to know about ``keptHosts``.
+    /// What the user has to know about ``keptHosts``, and about a host's new network settings.
     var warnings: [String] {
-        keptHosts.map { host in
-            "\(object.name) keeps \(host), which the file omits, because another tool has added that host; to remove "
-                + "the host, run `corbel cluster remove-host \(object.name) \(host) -n \(object.namespace)`"
-                + ", which loses the host's local volumes"
-        }
+        let isHost = object.hasKind(EdgeHost.groupKind) && object.spec["site"] != before?.spec["site"]
+        let network = isHost ? EdgeHost(object).site.network.warnings(at: "spec.site.network") : []
+        return network
+            + keptHosts.map { host in
+                "\(object.name) keeps \(host), which the file omits, because another tool has added that host; to remove "
+                    + "the host, run `corbel cluster remove-host \(object.name) \(host) -n \(object.namespace)`"
+                    + ", which loses the host's local volumes"
+            }
     }
 
     /// `edgecluster.corbel.dev/site configured`, as kubectl prints it.

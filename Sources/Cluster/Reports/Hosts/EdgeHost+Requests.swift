@@ -18,8 +18,8 @@ extension EdgeHost {
     public func bootToEnd() throws(UserFacingError) -> String {
         guard let bootID = self.bootID else {
             throw UserFacingError(
-                "\(name) has not reported its boot ID yet",
-                hint: "corbel-agent reports it when it starts; try again in a minute")
+                "\(name) has never connected to the hub",
+                hint: "install and start the machine, and wait until `corbel host list` shows it as reachable")
         }
         return bootID
     }

@@ -99,7 +99,7 @@ struct EndpointCheck {
 
 extension EdgeHost {
     /// The networks that the host reports, and the static ones of its site properties.
-    fileprivate var networks: [HostNetwork] {
+    var networks: [HostNetwork] {
         let configured = self.site.links.map { link -> HostNetwork in
             var network = HostNetwork()
             network.addresses = link.device.addresses

@@ -68,6 +68,19 @@ extension Preflight {
         return nil
     }
 
+    /// Checks that `nodeAddresses` of a joining host selects one of the addresses that it has, or is going to get.
+    static func missingNodeAddress(of host: EdgeHost) -> Finding? {
+        let known = host.networks.flatMap(\.ipAddresses)
+        guard let wanted = host.site.nodeAddresses.first, !known.isEmpty,
+            !known.contains(where: { host.site.selects($0) })
+        else { return nil }
+        // A DHCP server may still give it one.
+        return Finding(
+            .risks, .addressConflict, host: host.name,
+            message: "\(host.name) has no address that matches \(wanted), and cannot join without one",
+            remedy: "correct spec.site.nodeAddresses of its EdgeHost, or give one of its interfaces that address")
+    }
+
     static func unavailableFencing(of cluster: EdgeCluster, _ hosts: [EdgeHost]) -> [Finding] {
         guard cluster.fencing.isEnabled else { return [] }
         let names = cluster.pools.flatMap(\.activeHosts)

@@ -76,7 +76,7 @@ public struct Preflight: Sendable, Hashable {
             let findings: [Finding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
                 joins ? Self.addressConflict(of: host, joining: cluster, among: hosts) : nil,
-                Self.platformMismatch(of: host, with: own),
+                joins ? Self.missingNodeAddress(of: host) : nil, Self.platformMismatch(of: host, with: own),
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),
                 planned.impact == .repave

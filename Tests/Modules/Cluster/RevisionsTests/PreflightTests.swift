@@ -193,6 +193,16 @@ struct PreflightTests {
         #expect(found() == (endpoint.hasSuffix("11") ? nil : severity))
     }
 
+    @Test(
+        "A joining host needs an address that its nodeAddresses select",
+        arguments: [("192.0.2.11", false), ("192.0.2.0/24", false), ("192.0.2.111", true), ("198.51.100.0/24", true)])
+    func checksNodeAddresses(wanted: String, isMissing: Bool) {
+        let interfaces: JSONValue = [["name": "e0", "addresses": ["192.0.2.11/24"]]]
+        var host = EdgeHost(namespace: "site", name: "m1")
+        host.spec["site"] = ["nodeAddresses": [.string(wanted)], "interfaces": interfaces]
+        #expect((Preflight.missingNodeAddress(of: host) != nil) == isMissing)
+    }
+
     @Test("With fencing, a host without a management controller of its own gets a warning")
     func reportsUnavailableFencing() {
         var site = Site()
