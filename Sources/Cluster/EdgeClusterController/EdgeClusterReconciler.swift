@@ -221,7 +221,7 @@ public struct EdgeClusterReconciler: Reconciler {
         let settings = settings(of: cluster, in: snapshot)
         let resolution = history.completing(resolver.resolve(input), of: cluster, with: settings)
             .checkingEncryptionKeys(
-                of: cluster, among: history.all, running: history.running,
+                of: cluster, from: history.origins,
                 secret: { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }, readYAML: readYAML)
         switch resolution {
         case .pending:
@@ -235,10 +235,10 @@ public struct EdgeClusterReconciler: Reconciler {
             return history.latest.map { ($0, targetStatus(of: $0, input, settings, problems)) }
         case .resolved(let resolved):
             status.record(warnings: resolved.warnings, now: now)
-            status.acceptPools(withoutValuesIn: ClusterRevision(json: ["spec": resolved.spec]))
+            if !resolved.isRevert { status.acceptPools(withoutValuesIn: ClusterRevision(json: ["spec": resolved.spec])) }
             LayerSecrets.ensure(resolved, of: cluster, in: snapshot, &decision)
             var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
-            guard next.resourceVersion.isEmpty else { return (next, .desired) }
+            guard next.resourceVersion.isEmpty else { return (next, .desired(warnings: resolved.warnings)) }
             next.ownerReferences = [OwnerReference(to: cluster, isController: true)]
             decision.create(next)
             status.recordResolving()

@@ -46,7 +46,12 @@ struct EdgeClusterStatus {
 
     mutating func record(_ claims: HostClaims, now: Timestamp) {
         waits += claims.waits
-        if let running: ClusterRevision = cluster.currentRevision.flatMap({ scope.find($0) }) {
+        // The pods of hosts that leave may need the new pool at once.
+        let losesHosts = cluster.claimedPools.contains { former in
+            let kept = cluster.hostPools.first { $0.id == former.id }?.hosts ?? []
+            return former.role == .worker && !former.hosts.allSatisfy(kept.contains)
+        }
+        if !losesHosts, let running: ClusterRevision = cluster.currentRevision.flatMap({ scope.find($0) }) {
             let known = Set(cluster.claimedPools.map(\.id) + running.pools.map(\.id))
             heldPools = cluster.pools.filter { !$0.overrides.isEmpty && !known.contains($0.id) }
         }
@@ -183,7 +188,7 @@ struct EdgeClusterStatus {
     private func wait(forValuesOf pool: HostPool) -> Wait {
         Wait(
             .updateInProgress, "the hosts of the new pool \(pool.name) join once the cluster has the pool's values",
-            on: cluster.key, unblockedBy: "the update with these values is approved, and completes")
+            on: cluster.key, unblockedBy: "an update with these values completes, or the pool is removed")
     }
 
     /// The settings of the current revision that apply outside the members' tasks.

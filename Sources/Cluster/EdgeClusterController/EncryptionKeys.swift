@@ -7,13 +7,16 @@ public import Revisions
 /// Hosts change one by one, and may roll back, so each must be able to read what the others write. Kubernetes'
 /// task page "Encrypting Confidential Data at Rest" has the order of steps that follows from that.
 struct EncryptionKeys {
+    /// Stored objects name their provider and their key, so a key is another one if either changes.
     private struct Key: Hashable {
-        /// Stored objects name their key, so a renamed key is another one.
-        var name: Substring
-        /// The secret, or the endpoint of a KMS plugin; empty for the provider `identity`.
+        /// The position of its list of providers, which stands for the resources of that list.
+        var list: Int
+        var provider: Substring
+        var name: Substring = ""
+        /// The secret, or the endpoint of a KMS plugin.
         var source: Substring = ""
 
-        var title: String { source.isEmpty ? "the provider identity" : "the key \(name.prefix(100))" }
+        var title: String { name.isEmpty ? "the provider \(provider)" : "the \(provider) key \(name.prefix(100))" }
     }
 
     private var all: [Key] = []
@@ -31,38 +34,33 @@ struct EncryptionKeys {
         guard text.contains("EncryptionConfiguration") else { return }
         // The text may be a command that writes the file, and so need not be YAML.
         for list in text.replacing(/#.*/, with: "").split(separator: /providers["']?\s*:/).dropFirst() {
-            let keys = Self.keys(in: list)
+            let keys = Self.keys(in: list, at: writing.count)
             all += keys
             writing += keys.prefix(1)
         }
     }
 
-    private static func keys(in providers: Substring) -> [Key] {
+    private static func keys(in providers: Substring, at list: Int) -> [Key] {
         var keys: [Key] = []
-        var name: Substring?
-        var source: Substring?
-        let field = /(identity|name|secret|endpoint)["']?\s*:[ \t]*["']?([^\s"',{}]*)/
-        for (_, key, value) in providers.matches(of: field).map(\.output) {
-            switch key {
-            case "identity": keys.append(Key(name: key))
-            case "name": name = value
-            default: source = value
-            }
-            guard let found = name, let foundSource = source else { continue }
-            keys.append(Key(name: found, source: foundSource))
-            name = nil
-            source = nil
+        var key = Key(list: list, provider: "")
+        let field = /(identity|aescbc|aesgcm|secretbox|kms)["']?\s*:|(name|secret|endpoint)["']?\s*:[\s"'>|+-]*?([\w$\/][^\s"',{}]*)/
+        for (_, provider, field, value) in providers.matches(of: field).map(\.output) {
+            if let provider { key = Key(list: list, provider: provider) }
+            if field == "name" { key.name = value ?? "" } else if let value { key.source = value }
+            guard provider == "identity" || !key.name.isEmpty && !key.source.isEmpty else { continue }
+            keys.append(key)
+            key = Key(list: list, provider: key.provider)
         }
         return keys
     }
 
     /// Returns why hosts cannot change to `next`; `nil` if they can.
     ///
-    /// - Parameter isRevert: Whether the cluster has had `next` before. Nobody has then rewritten the objects for it.
+    /// - Parameter isRevert: Whether `spec.revert` asks for `next`. Nobody has then rewritten the objects for it.
     func problem(changingTo next: EncryptionKeys, isRevert: Bool) -> String? {
         if isRevert, let key = all.first(where: { !next.all.contains($0) }) {
-            return "a return to an earlier revision would drop \(key.title), which Secrets may be stored with; keep "
-                + "the current EncryptionConfiguration in the change"
+            return "the revert would drop \(key.title), which Secrets may be stored with; correct the profile or the "
+                + "user data instead"
         }
         guard next.exist else { return nil }
         if let key = writing.first(where: { !next.all.contains($0) }) {
@@ -77,25 +75,26 @@ struct EncryptionKeys {
 
     /// Returns a warning for each key that `next` lacks.
     func warnings(changingTo next: EncryptionKeys) -> [String] {
-        Set(all).subtracting(next.all).map(\.title).sorted().map {
-            "EncryptionConfiguration: Secrets that are still stored with \($0) become unreadable; before you approve, "
-                + "run `kubectl get secrets -A -o json | kubectl replace -f -` at the site"
+        guard next.exist || !exist else {
+            return ["the change has none that the plan can read; objects become unreadable unless hosts keep its keys"]
+        }
+        return Set(all).subtracting(next.all).map {
+            "objects that are still stored with \($0.title) become unreadable; before you approve, rewrite all that "
+                + "the file covers, as with `kubectl get secrets -A -o json | kubectl replace -f -`"
         }
     }
 }
 
 extension Resolution {
-    /// Refuses content that would make a running cluster's Secrets unreadable, and warns where that depends on the site.
+    /// Refuses content that would make a cluster's Secrets unreadable, and warns where that depends on the site.
     ///
     /// - Parameters:
-    ///   - revisions: The revisions of the cluster.
-    ///   - running: The revision that the cluster runs.
+    ///   - origins: What the hosts run. After an interrupted update, some of them may write with another key.
     ///   - secret: Finds a Secret of the cluster's namespace.
     public func checkingEncryptionKeys(
-        of cluster: EdgeCluster, among revisions: [ClusterRevision], running: ClusterRevision?,
-        secret: (String) -> Secret?, readYAML: YAMLReader
+        of cluster: EdgeCluster, from origins: UpdateOrigins, secret: (String) -> Secret?, readYAML: YAMLReader
     ) -> Resolution {
-        guard case .resolved(var resolved) = self, let running else { return self }
+        guard case .resolved(var resolved) = self else { return self }
         func keys(of revision: ClusterRevision) -> EncryptionKeys {
             // The hub stores a document when it creates its revision.
             let userData = revision.settings.userData.flatMap {
@@ -104,15 +103,18 @@ extension Resolution {
             }
             return EncryptionKeys(in: [revision.forPool(.controlPlane).osValues["stages"] ?? [:], userData ?? [:]])
         }
-        let current = keys(of: running)
-        guard current.exist else { return self }
-        let target = ClusterRevision(resolved: resolved, namespace: cluster.namespace, epoch: 0, sequence: 0)
-        let next = keys(of: target)
-        let isRevert = revisions.contains { $0.digest == target.digest && $0.precedes(running) }
-        if let problem = current.problem(changingTo: next, isRevert: isRevert) {
-            return .invalid([ProfileProblem(.invalidConfiguration, field: "EncryptionConfiguration", problem)])
+        var warnings: Set<String> = []
+        // The oldest is the one that the cluster runs as a whole.
+        for (index, current) in origins.revisions.map(keys).enumerated() where current.exist {
+            let next = keys(of: ClusterRevision(json: ["spec": resolved.spec]))
+            if let problem = current.problem(changingTo: next, isRevert: index == 0 && resolved.isRevert) {
+                return .invalid([ProfileProblem(.invalidConfiguration, field: "EncryptionConfiguration", problem)])
+            }
+            warnings.formUnion(current.warnings(changingTo: next))
         }
-        resolved.warnings += current.warnings(changingTo: next).map { Finding(.warns, .stageWarning, message: $0) }
+        resolved.warnings += warnings.sorted().map {
+            Finding(.warns, .encryptionKeyDropped, message: "EncryptionConfiguration: \($0)")
+        }
         return .resolved(resolved)
     }
 }

@@ -7,6 +7,7 @@ struct RevisionHistory {
     let all: [ClusterRevision]
     let latest: ClusterRevision?
     let running: ClusterRevision?
+    let origins: UpdateOrigins
     /// The newest Kubernetes version on any host.
     let newestKubernetes: SemanticVersion?
     /// The names of the layers that have secret values in any revision, sorted.
@@ -18,8 +19,8 @@ struct RevisionHistory {
         latest = all.max { $0.precedes($1) }
         running = all.first { $0.name == cluster.currentRevision }
         let updates = snapshot.list(ClusterUpdate.self, namespace: cluster.namespace, with: .cluster, cluster.name)
-        newestKubernetes = UpdateOrigins(current: cluster.currentRevision, revisions: all, updates: updates)
-            .newestKubernetes(on: PlannedHost.active(of: cluster, in: cluster.acceptedPools))
+        origins = UpdateOrigins(current: cluster.currentRevision, revisions: all, updates: updates)
+        newestKubernetes = origins.newestKubernetes(on: PlannedHost.active(of: cluster, in: cluster.acceptedPools))
     }
 
     /// Completes a resolution of the cluster's profiles with its settings and its revert.

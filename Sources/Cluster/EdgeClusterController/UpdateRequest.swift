@@ -12,7 +12,7 @@ struct UpdateRequest {
     /// How the latest revision relates to the cluster's spec.
     enum TargetStatus {
         /// The profiles resolve to the latest revision.
-        case desired
+        case desired(warnings: [Finding])
         /// The profiles are invalid or being resolved. An existing update to the latest revision may still be approved.
         case lastValid
         /// The profiles resolve to the latest revision, but the running revision does not allow the change.
@@ -183,7 +183,14 @@ struct UpdateRequest {
         {
             plan.warnings.insert(.revertEnded, at: 0)
         }
+        for warning in warnings where warning.reason == .encryptionKeyDropped { plan.warnings.append(warning) }
         return plan
+    }
+
+    /// Those of the resolution or, without one, those that the update has already.
+    private var warnings: [Finding] {
+        if case .desired(let warnings) = target { return warnings }
+        return scope.updates.first { $0.toRevision == latest.name }?.plan.warnings ?? []
     }
 
     private func hosts(of edgeCluster: EdgeCluster) -> [PlannedHost] {

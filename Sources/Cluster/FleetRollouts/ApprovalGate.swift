@@ -27,6 +27,7 @@ public struct ApprovalGate: Sendable {
         else { return "it does not lead to the cluster's latest revision" }
         if let quarantine = snapshot.quarantine(of: update) { return quarantine.message }
         if update.plan.warnings.contains(.revertEnded) { return Finding.revertEnded.message }
+        if let loss = update.plan.warnings.first(where: { $0.reason == .encryptionKeyDropped }) { return loss.message }
         if let downtime = update.plan.downtime, !allowsDowntime { return "it causes downtime: \(downtime)" }
         if awaitsForecast(update) { return Self.notRehearsed }
         return requiresForecasts ? forecastBlocker(of: update, in: cluster, snapshot, now: now) : nil

@@ -133,7 +133,7 @@ struct PlanInput: Sendable {
                     in: cluster, among: ownRevisions, running: running,
                     newestKubernetes: origins.newestKubernetes(on: hosts)
                 ).checkingEncryptionKeys(
-                    of: cluster, among: ownRevisions, running: before?.currentRevision == nil ? nil : current,
+                    of: cluster, from: before?.currentRevision == nil ? UpdateOrigins(nil) : origins,
                     secret: { projectSecrets[$0] }, readYAML: Self.readYAML)
                 if case .resolved(let content) = reverted { return content }
                 problems = reverted.problems.map(\.description)

@@ -3,6 +3,9 @@ public import CorbelAPI
 import Distributions
 
 extension ResolvedRevision {
+    /// Whether `spec.revert` has put this earlier content in place of what the cluster's profiles resolve to.
+    public var isRevert: Bool { warnings.contains { $0.reason == .reverted } }
+
     /// Returns the content that a cluster requests: this one, unless `spec.revert` replaces it with an earlier one.
     ///
     /// - Parameters:

@@ -16,8 +16,8 @@ struct EncryptionKeyTests {
     @Test(
         "Keys change only in Kubernetes' order of steps",
         arguments: [
-            ("a", "ab", nil), ("ab", "ba", nil), ("ba", "b", nil), ("a", "ba", "the key b is new"),
-            ("a", "b", "the key a is in use"), ("ba", "a", "the key b is in use"), ("a", "A", "the key a is in use"),
+            ("a", "ab", nil), ("ab", "ba", nil), ("ba", "b", nil), ("a", "ba", "the aescbc key b is new"),
+            ("a", "b", "the aescbc key a is in use"), ("ba", "a", "the aescbc key b is in use"), ("a", "A", "the aescbc key a is in use"),
         ] as [(String, String, String?)])
     func steps(from: String, to: String, expected: String?) {
         let problem = Self.keys(Self.text(from)).problem(changingTo: Self.keys(Self.text(to)), isRevert: false)
@@ -29,6 +29,7 @@ struct EncryptionKeyTests {
         "The notation does not matter",
         arguments: [
             #"{"kind":"EncryptionConfiguration","resources":[{"providers":[{"aescbc":{"keys":[{"secret":"husha=","name":"a"}]}}]}]}"#,
+            text("a").replacing("secret: ", with: "secret: >-\n          "),
             "cat > /etc/keys << EOF\n\(text("a"))EOF", Base64.encode(Array(text("a").utf8)),
             "kind: EncryptionConfiguration\nproviders:\n# - identity: {}\n- aescbc: {keys: [{name: 'a', secret: husha=}]}",
         ])
@@ -36,6 +37,12 @@ struct EncryptionKeyTests {
         let (found, expected) = (Self.keys(text), Self.keys(Self.text("a")))
         #expect(found.problem(changingTo: expected, isRevert: true) == nil)
         #expect(expected.problem(changingTo: found, isRevert: true) == nil)
+    }
+
+    @Test("The same secret in another provider is another key")
+    func providers() {
+        let other = Self.keys(Self.text("a").replacing("aescbc", with: "secretbox"))
+        #expect(Self.keys(Self.text("a")).problem(changingTo: other, isRevert: false) != nil)
     }
 
     @Test("A rotation completes, and no revert drops its key")
@@ -57,12 +64,16 @@ struct EncryptionKeyTests {
         }
         write("a")
         world.run { $0.edgeCluster.phase == .running }
-        for keys in ["ab", "ba", "ab"] { complete(keys) }
-        write("a")
-        #expect(world.edgeCluster.condition(.profilesResolved)?.message.contains("would drop the key b") == true)
+        let first = world.hub.get(ClusterRevision.self, world.edgeCluster.latestRevision ?? "")
+        complete("ab")
+        let second = world.hub.get(ClusterRevision.self, world.edgeCluster.latestRevision ?? "")
+        world.edit { $0.spec["revert"] = ["from": .string(second?.digest ?? ""), "to": .string(first?.digest ?? "")] }
+        world.run(rounds: 5)
+        #expect(world.edgeCluster.condition(.profilesResolved)?.message.contains("would drop the aescbc key b") == true)
         #expect(world.edgeCluster.openUpdates == [])
+        world.edit { $0.spec["revert"] = nil }
         complete("ba")
         write("b")
-        #expect(world.edgeCluster.condition(.profilesResolved)?.message.contains("the key a become unreadable") == true)
+        #expect(world.update?.plan.warnings.map { $0.reason } == [.encryptionKeyDropped])
     }
 }

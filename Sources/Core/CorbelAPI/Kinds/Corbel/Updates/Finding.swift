@@ -153,6 +153,8 @@ public struct Finding: NestedObject {
         case stageWarning = "StageWarning"
         /// The same for the cluster's user data.
         case userDataWarning = "UserDataWarning"
+        /// The change removes a key from a user's own EncryptionConfiguration.
+        case encryptionKeyDropped = "EncryptionKeyDropped"
         /// A layer writes to a directory that the OS image has to provide.
         case mountPointNeeded = "MountPointNeeded"
         /// A sensitive value ends up in an object that is no Secret.
