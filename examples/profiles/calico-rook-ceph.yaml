@@ -52,3 +52,94 @@ spec:
             # Only block storage, in the default StorageClass ceph-block.
             cephFileSystems: []
             cephObjectStores: []
+            # The hooks below run `ceph` there.
+            toolbox: {enabled: true}
+      manifests:
+        # Ceph moves its data away from a host before that leaves, and then forgets it. Not run with Rook yet.
+        - name: host-removal
+          content: |
+            apiVersion: v1
+            kind: ServiceAccount
+            metadata: {name: host-removal}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: Role
+            metadata: {name: host-removal}
+            rules:
+              - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+              - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
+              - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, delete]}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            metadata: {name: host-removal}
+            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: host-removal}
+            subjects: [{kind: ServiceAccount, name: host-removal}]
+            ---
+            apiVersion: batch/v1
+            kind: CronJob
+            metadata:
+              name: evacuate-osds
+              annotations: {corbel.dev/hook: pre-host-removal}
+            spec:
+              suspend: true
+              schedule: '@yearly'
+              jobTemplate:
+                spec:
+                  template:
+                    spec:
+                      serviceAccountName: host-removal
+                      restartPolicy: OnFailure
+                      containers:
+                        - name: ceph
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - exec
+                            - deployment/rook-ceph-tools
+                            - --
+                            - sh
+                            - -ec
+                            - |
+                              ceph health
+                              osds=$(ceph osd ls-tree "$1") || exit 0
+                              [ -n "$osds" ] || exit 0
+                              ceph osd out $osds
+                              until ceph osd safe-to-destroy $osds; do sleep 30; done
+                            - sh
+                            - $(CORBEL_HOST)
+            ---
+            apiVersion: batch/v1
+            kind: CronJob
+            metadata:
+              name: purge-osds
+              annotations: {corbel.dev/hook: post-host-removal}
+            spec:
+              suspend: true
+              schedule: '@yearly'
+              jobTemplate:
+                spec:
+                  template:
+                    spec:
+                      serviceAccountName: host-removal
+                      restartPolicy: OnFailure
+                      initContainers:
+                        - name: deployments
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - delete
+                            - deployments
+                            - --selector=app=rook-ceph-osd,topology-location-host=$(CORBEL_HOST)
+                      containers:
+                        - name: ceph
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - exec
+                            - deployment/rook-ceph-tools
+                            - --
+                            - sh
+                            - -ec
+                            - |
+                              for osd in $(ceph osd ls-tree "$1"); do ceph osd purge "$osd" --yes-i-really-mean-it; done
+                              ceph osd crush rm "$1"
+                            - sh
+                            - $(CORBEL_HOST)

@@ -34,3 +34,38 @@ spec:
           hostRequirements:
             programs: [awk, bash, blkid, cryptsetup, curl, dmsetup, findmnt, iscsiadm, iscsid, lsblk, mount.nfs4]
             kernelModules: [dm_crypt, iscsi_tcp, nfsv4]
+      manifests:
+        # Longhorn moves its replicas away from a host before that leaves. Not run with Longhorn yet.
+        - name: host-removal
+          content: |
+            apiVersion: batch/v1
+            kind: CronJob
+            metadata:
+              name: evict-replicas
+              annotations: {corbel.dev/hook: pre-host-removal}
+            spec:
+              suspend: true
+              schedule: '@yearly'
+              jobTemplate:
+                spec:
+                  template:
+                    spec:
+                      serviceAccountName: longhorn-service-account
+                      restartPolicy: OnFailure
+                      initContainers:
+                        - name: request
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - patch
+                            - nodes.longhorn.io/$(CORBEL_HOST)
+                            - --type=merge
+                            - '--patch={"spec": {"allowScheduling": false, "evictionRequested": true} }'
+                      containers:
+                        - name: wait
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - wait
+                            - replicas.longhorn.io
+                            - --selector=longhornnode=$(CORBEL_HOST)
+                            - --for=delete
+                            - --timeout=24h

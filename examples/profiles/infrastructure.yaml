@@ -86,3 +86,55 @@ spec:
             internalKVDB: true
             # The chart would send diagnostics to the vendor.
             monitoring: {telemetry: false}
+      manifests:
+        # Portworx rebuilds the replicas of a host that has left on its replacement. Not run with Portworx yet.
+        - name: host-removal
+          content: |
+            apiVersion: v1
+            kind: ServiceAccount
+            metadata: {name: host-removal}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: Role
+            metadata: {name: host-removal}
+            rules:
+              - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+              - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
+              - {apiGroups: [""], resources: [services], verbs: [get]}
+            ---
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            metadata: {name: host-removal}
+            roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: host-removal}
+            subjects: [{kind: ServiceAccount, name: host-removal}]
+            ---
+            apiVersion: batch/v1
+            kind: CronJob
+            metadata:
+              name: delete-storage-node
+              annotations: {corbel.dev/hook: post-host-removal}
+            spec:
+              suspend: true
+              schedule: '@yearly'
+              jobTemplate:
+                spec:
+                  template:
+                    spec:
+                      serviceAccountName: host-removal
+                      restartPolicy: OnFailure
+                      containers:
+                        - name: pxctl
+                          image: 'registry.k8s.io/kubectl:v{{ .corbel.system.kubernetes.version }}'
+                          args:
+                            - exec
+                            - service/portworx-service
+                            - --container=portworx
+                            - --
+                            - sh
+                            - -ec
+                            - |
+                              nodes=$(/opt/pwx/bin/pxctl cluster list)
+                              id=$(echo "$nodes" | awk -v host="$1" '$2 == host { print $1 }')
+                              [ -z "$id" ] || /opt/pwx/bin/pxctl cluster delete "$id"
+                            - sh
+                            - $(CORBEL_HOST)

@@ -16,7 +16,7 @@ public enum Reconcilers {
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
                 RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(), ClusterDNSReconciler(),
                 ImageFallbackReconciler(term: term), DisruptionReconciler(term: term), FencingReconciler(),
-                SiteShutdownReconciler(),
+                SiteShutdownReconciler(), HostRemovalReconciler(),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }
@@ -37,6 +37,7 @@ public enum Reconcilers {
                 guard let target: ClusterRevision = scope.find(update.toRevision) else { continue }
                 queries += LayerRollout(of: update, to: target, scope, now: Timestamp(seconds: 0)).queries
             }
+            queries += HostRemoval.queries(in: scope)
             let upcoming = updates.flatMap { UpdateVolumeSnapshots(before: $0, in: scope).sources }
             for source in (scope.revision?.snapshotSources ?? []) + upcoming {
                 queries += [source.claimsQuery, source.snapshotsQuery]

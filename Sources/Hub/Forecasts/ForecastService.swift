@@ -185,7 +185,7 @@ public struct ForecastService: Sendable {
             let completed = try await client.completedUpdates(in: update.namespace)
             change.durations = change.durations.borrowing(for: change.cluster, from: completed)
             let images = await images(of: change)
-            if change.cluster.isAtSite, SiteWorkloads.affects(change.plan) {
+            if change.cluster.isAtSite, SiteWorkloads.affects(change.plan, from: change.from) {
                 change.site = try await workloads(change.cluster.key)
             }
             let content = change.site.adding(to: content, for: change.plan)

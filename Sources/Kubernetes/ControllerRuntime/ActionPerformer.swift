@@ -21,8 +21,6 @@ struct ActionPerformer: Sendable {
 
     private static let unservedKindInterval = Duration.seconds(30)
     private static let pollInterval = Duration.seconds(10)
-    /// The maximum number of objects in a polled list.
-    private static let pollLimit = 5000
     /// The maximum number of objects on a page of a list, as in client-go.
     private static let pageSize = 500
 
@@ -210,20 +208,7 @@ struct ActionPerformer: Sendable {
         if let options = query.log {
             return [Unstructured(json: ["log": .string(try await client.log(of: query.key, options))])]
         }
-        guard query.isList else { return [try await client.get(query.key)] }
-        var options = ListOptions(namespace: query.key.namespace.isEmpty ? nil : query.key.namespace)
-        options.labelSelector = query.labelSelector
-        options.limit = Self.pageSize
-        var objects: [Unstructured] = []
-        repeat {
-            guard objects.count < Self.pollLimit else {
-                throw StatusError(.requestEntityTooLarge, "there are more than \(Self.pollLimit): use a selector")
-            }
-            let page = try await client.list(query.key.kind, options)
-            objects += page.items
-            options.continueToken = page.continueToken
-        } while !options.continueToken.isEmpty
-        return objects
+        return try await client.objects(query.key, labelSelector: query.labelSelector)
     }
 
     /// Retries a read with backoff until it succeeds.

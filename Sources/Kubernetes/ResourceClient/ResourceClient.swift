@@ -143,6 +143,28 @@ extension ResourceClient {
         }
     }
 
+    /// Returns the object with a key or, if the key has no name, those of its kind that a selector matches.
+    ///
+    /// - Parameter key: Without a name and a namespace, it covers all namespaces.
+    /// - Throws: `StatusError`, also if the named object does not exist, or if there are more than 5,000.
+    public func objects(_ key: ObjectKey, labelSelector: String) async throws -> [Unstructured] {
+        guard key.name.isEmpty else { return [try await get(key)] }
+        let limit = 5000
+        var options = ListOptions(namespace: key.namespace.isEmpty ? nil : key.namespace)
+        options.labelSelector = labelSelector
+        options.limit = 500
+        var objects: [Unstructured] = []
+        repeat {
+            guard objects.count < limit else {
+                throw StatusError(.requestEntityTooLarge, "there are more than \(limit): use a selector")
+            }
+            let page = try await list(key.kind, options)
+            objects += page.items
+            options.continueToken = page.continueToken
+        } while !options.continueToken.isEmpty
+        return objects
+    }
+
     /// Returns the object as a view of its kind, or `nil` if it does not exist.
     public func find<Kind: TypedResource>(_: Kind.Type, namespace: String = "", name: String) async throws -> Kind? {
         try await find(Kind.key(namespace: namespace, name: name)).map { Kind($0) }

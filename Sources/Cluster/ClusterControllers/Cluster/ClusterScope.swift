@@ -111,9 +111,10 @@ public struct ClusterScope {
     }
 
     /// Returns the hosts that the pool of a machine should have.
-    func membership(ofPoolWith machine: Machine) -> PoolMembership? {
-        guard let pool = pool(of: machine) else { return nil }
-        if machine.isControlPlane { return controlPlane.map { PoolMembership(pool, owner: $0, in: self) } }
+    func membership(ofPoolWith machine: Machine) -> PoolMembership? { pool(of: machine).flatMap(membership(of:)) }
+
+    func membership(of pool: HostPool) -> PoolMembership? {
+        if pool.role == .controlPlane { return controlPlane.map { PoolMembership(pool, owner: $0, in: self) } }
         let set: MachineSet? = find(ObjectName.pool(pool.name, of: name))
         return set.map { PoolMembership(pool, owner: $0, in: self) }
     }

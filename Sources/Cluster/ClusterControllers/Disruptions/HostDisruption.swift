@@ -74,8 +74,9 @@ struct HostDisruption {
     private func prepare(_ admitted: DisruptionRequest, _ decision: inout Decision) -> DisruptionRequest {
         var next = admitted
         if next.reason == .removal {
-            // Its pool deletes the Machine first.
-            guard gates.isLeaving else { return next }
+            // Its pool deletes the Machine first, and the layers' hooks need the host's pods.
+            guard gates.isLeaving, scope.machine(ofHost: host.hostName).map(scope.awaitsRemovalHooks) == false
+            else { return next }
         } else if !isHostPrepared {
             if !host.canTakeUpdateTask { decision.wait(host.taskWait) }
             return next.phase == .granted ? next.entering(.drained, now: now) : next

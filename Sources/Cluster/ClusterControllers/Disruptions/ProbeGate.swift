@@ -1,5 +1,5 @@
 import ControlLoop
-import CorbelAPI
+public import CorbelAPI
 import Disruption
 
 /// Decides whether the layers' `readyToProceed` probes let a working host go down.
@@ -48,14 +48,6 @@ struct ProbeGate {
         }
     }
 
-    /// Records that a host has left.
-    func recordRemoval(of host: String, now: Timestamp, _ decision: inout Decision) {
-        guard !isEmpty, let cluster = scope.cluster, !cluster.isDeleting else { return }
-        var changed = cluster
-        changed.annotations[Annotation.lastRemoval] = "\(host) \(now.rfc3339)"
-        decision.update(changed, from: cluster)
-    }
-
     /// The status that a probe reads may not show a removal for as long as it does not show a restart.
     private func lastRemoval(before host: String, now: Timestamp) -> Wait? {
         let parts = (scope.cluster?.annotation(Annotation.lastRemoval) ?? "").split(separator: " ").map { String($0) }
@@ -75,11 +67,7 @@ struct ProbeGate {
         case nil: return (subject, "its objects have not been read yet")
         case .failure(let error)?: return (subject, "its objects cannot be read: \(error.message)")
         case .success(let objects)?:
-            let failing = objects.filter { !probe.isSatisfied(by: $0) }
-            guard let first = failing.first else { return nil }
-            let state = probe.probedValue(in: first).map { "has \($0.encodedText.prefix(100))" } ?? "does not pass"
-            let others = failing.count > 1 ? ", and \(failing.count - 1) more do not pass" : ""
-            return (first.key, "the \(first.kind) \(first.name) \(state)\(others)")
+            return probe.failure(among: objects).map { ($0.key, $0.message) }
         }
     }
 
@@ -101,4 +89,13 @@ extension ClusterScope {
 
 extension ReadinessProbe {
     fileprivate var query: ObjectQuery { ObjectQuery(key, labelSelector: self.selector) }
+
+    /// Returns the first of the objects that does not pass, with a description; `nil` if all of them pass.
+    public func failure(among objects: [Unstructured]) -> (key: ObjectKey, message: String)? {
+        let failing = objects.filter { !isSatisfied(by: $0) }
+        guard let first = failing.first else { return nil }
+        let state = probedValue(in: first).map { "has \($0.encodedText.prefix(100))" } ?? "does not pass"
+        let others = failing.count > 1 ? ", and \(failing.count - 1) more do not pass" : ""
+        return (first.key, "the \(first.kind) \(first.name) \(state)\(others)")
+    }
 }

@@ -8,7 +8,7 @@ struct LayerHook {
     /// On the live object: the run that created it. A leader that did not start the run recognises it by this.
     private static let runAnnotation = "corbel.dev/hook-run"
     /// On the live object: a user lets the layer continue without its success.
-    private static let skipAnnotation = "corbel.dev/skip-hook"
+    static let skipAnnotation = "corbel.dev/skip-hook"
     private static let supportedEvents = Set(
         LayerOperation.Verb.allCases.flatMap { ["pre-\($0.rawValue)", "post-\($0.rawValue)"] })
 
@@ -109,7 +109,8 @@ struct LayerHook {
             && (isAwaited || live.annotation(ObjectOrigin.annotation) == "true")
     }
 
-    private static func result(of live: Unstructured, _ snapshot: Snapshot) -> State {
+    /// Returns `running`, `failed` or `finished`.
+    static func result(of live: Unstructured, _ snapshot: Snapshot) -> State {
         switch live.groupKind {
         case LayerPlan.job:
             let conditions = live.conditions.filter { $0.status == .isTrue }

@@ -4,7 +4,8 @@ import CorbelAPI
 /// Deletes a machine in Cluster API's order, one step per reconcile.
 ///
 ///     step                              done when                          skipped when
-///     DrainingNode                      its request is granted             the cluster is deleted, host dead, no node
+///     WaitingForPreDrainHook            the layers' Jobs have succeeded    the cluster is deleted, host dead, no node
+///     DrainingNode                      its request is granted             as above
 ///     WaitingForVolumeDetach            no volume is attached              as above
 ///     WaitingForPreTerminateHook        etcd has removed the member        a worker, the control plane is deleted
 ///     WaitingForInfrastructureDeletion  the HostMachine is gone
@@ -31,10 +32,10 @@ struct MachineDeletion {
 
     func advance(_ decision: inout Decision) {
         guard machine.finalizers.contains(Machine.finalizer) else { return }
-        let leaving = drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision)
+        let leaving = runHooks(&decision) ?? drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision)
         let step = leaving ?? deleteHost(&decision) ?? awaitInstance() ?? deleteNode(&decision)
         guard let step else {
-            ProbeGate(scope).recordRemoval(of: view.host, now: now, &decision)
+            recordRemoval(&decision)
             return decision.removeFinalizer(Machine.finalizer, from: machine)
         }
         var status = machine
@@ -43,6 +44,15 @@ struct MachineDeletion {
         status.set(view.nodeCondition, now: now)
         if let limit = step.limit, start(of: limit) == nil { limit.start.set(now, in: &status.deletion.json) }
         decision.updateStatus(status, from: machine)
+    }
+
+    /// Records that the host has left, for the layers' probes and hooks.
+    private func recordRemoval(_ decision: inout Decision) {
+        guard let cluster = scope.cluster, !cluster.isDeleting else { return }
+        var changed = cluster
+        if !ProbeGate(scope).isEmpty { changed.annotations[Annotation.lastRemoval] = "\(view.host) \(now.rfc3339)" }
+        if !scope.removalHooks.isEmpty { changed.removedHosts[view.host] = machine.uid }
+        decision.update(changed, from: cluster)
     }
 
     private struct Step {
@@ -84,6 +94,23 @@ struct MachineDeletion {
         guard view.node?.isReady != true, let host = view.hostMachine, host.task?.type == .reset else { return nil }
         return host.deletionTimestamp?.notBefore(machine.condition(.deleting)?.lastTransitionTime, now: now)
             .notBefore(scope.snapshot.watchedSince, now: now)
+    }
+
+    /// Lets storage move its data away while the host's pods still run.
+    private func runHooks(_ decision: inout Decision) -> Step? {
+        guard !isClusterDeleting, scope.awaitsRemovalHooks(machine) else { return nil }
+        let skip =
+            "it is skipped with `kubectl annotate machine \(machine.name) -n \(machine.namespace) "
+            + "\(Annotation.removalHooksDone)=true` at the site"
+        if view.hasJoined, let node = view.node, node.isReady || !hostIsDead,
+            let wait = HostRemoval(host: view.host, machine: machine.uid, scope: scope)
+                .run(.before, skip: skip, &decision)
+        {
+            decision.wait(wait)
+            return Step(reason: .waitingForPreDrainHook, message: wait.message)
+        }
+        annotate(Annotation.removalHooksDone, "true", &decision)
+        return Step(reason: .waitingForPreDrainHook, message: "no hook is left to run")
     }
 
     private func drain(_ decision: inout Decision) -> Step? {

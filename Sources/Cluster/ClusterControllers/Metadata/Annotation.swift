@@ -10,6 +10,11 @@ public enum Annotation {
     public static let confirmDataLoss = "corbel.dev/confirm-data-loss"
     /// On a Cluster whose layers have probes: the host whose removal has last ended, a space, and the time.
     public static let lastRemoval = "corbel.dev/last-removal"
+    /// On a Cluster whose layers have hooks for the removal of hosts: the hosts that have left and whose hooks have not
+    /// finished, as a JSON object with the UIDs of their Machines.
+    public static let removedHosts = "corbel.dev/removed-hosts"
+    /// On a deleted Machine: its `pre-host-removal` hooks have finished, or are skipped.
+    public static let removalHooksDone = "corbel.dev/removal-hooks-done"
     /// On a Machine: the name of its EdgeHost.
     public static let host = "corbel.dev/host"
     /// On a Machine: `Init` for the host that initialises the cluster, `Join` for all others.

@@ -160,7 +160,7 @@ public struct PlanDraft: Sendable {
         plan.images = try await images.status(of: plan.revision, after: input.current)
         let content = try await contentCheck(of: plan, from: input)
         let leaving = plan.membership.filter { !$0.joins }.map(\.host)
-        if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan) || !leaving.isEmpty {
+        if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan, from: input.current) || !leaving.isEmpty {
             plan.site = try await input.planning.workloads(at: input.cluster.key)
         }
         let successors = MembershipChange.successors(in: plan.membership)

@@ -63,6 +63,7 @@ struct RevisionRendering {
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
         objects.complete(&rendered, readers: macros.evaluator.readers)
         completeProbes(of: &rendered)
+        collectRemovalHooks(of: &rendered)
         checkNamespaces(of: rendered)
         checkKubeProxy(of: distribution, in: rendered)
         warnings += AddOnReplacements(of: input, rendered, distribution).warnings
@@ -156,6 +157,33 @@ struct RevisionRendering {
             for probe in source.layer.readyToProceed {
                 guard let mismatch = probe.mismatch(withDefinitionsIn: rendered.flatMap(\.manifests)) else { continue }
                 warnings.append(source.warning(.probeMismatch, "check the probe \(probe.name): \(mismatch)"))
+            }
+        }
+    }
+
+    /// Lists the CronJobs that run when a host leaves, so that a site finds them without the layers' objects.
+    private mutating func collectRemovalHooks(of rendered: inout [RevisionLayer]) {
+        for index in rendered.indices {
+            for object in rendered[index].manifests {
+                guard let value = object.annotation(HostRemovalHook.annotation) else { continue }
+                let path = "\(object.key): \(HostRemovalHook.annotation)"
+                guard let event = HostRemovalHook.Event(rawValue: value) else {
+                    let allowed = HostRemovalHook.Event.allCases.map(\.rawValue).joined(separator: " or ")
+                    report(.invalidManifest, index, path: path, value: .string(value), "must be \(allowed)")
+                    continue
+                }
+                guard object.hasKind(HostRemovalHook.cronJobKind), object.spec["suspend"] == true,
+                    object.hookEvents.isEmpty
+                else {
+                    let message = "is only for a CronJob with `suspend: true` that is not a Helm hook"
+                    report(.invalidManifest, index, path: path, value: .string(value), message)
+                    continue
+                }
+                var hook = HostRemovalHook()
+                hook.event = event
+                hook.namespace = object.namespace.isEmpty ? "default" : object.namespace
+                hook.name = object.name
+                rendered[index].hostRemovalHooks.append(hook)
             }
         }
     }

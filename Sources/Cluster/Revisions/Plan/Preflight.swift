@@ -160,6 +160,7 @@ public struct Preflight: Sendable, Hashable {
         guard !findings.isEmpty else { return "" }
         let drains: [Finding.Reason?] = [
             .podDoesNotFit, .drainBlocked, .podNotReplaced, .workloadsUnknown, .virtualMachineNotMigrated,
+            .localVolumeLost, .probeFailing,
         ]
         let title =
             if awaitsApproval {

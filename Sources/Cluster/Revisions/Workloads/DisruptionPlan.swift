@@ -27,6 +27,7 @@ public struct DisruptionPlan: Sendable, Hashable {
         knowsPods = site.omission == nil
         if cluster.controlPlaneMembers == [host] { stopping.append("the Kubernetes API of \(cluster.name)") }
         addPods(of: site)
+        warnings += site.probeFindings.map { $0.message }
         if cluster.isPaused { blockers.append("reconciliation of \(cluster.name) is paused") }
         if let shortage = PoolBudget.verdict(onRestartOf: host, in: cluster).message { blockers.append(shortage) }
         if let risk = cluster.quorumRisk(without: host) { blockers.append(risk) }

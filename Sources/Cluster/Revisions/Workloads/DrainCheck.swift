@@ -181,9 +181,11 @@ extension Pod {
 }
 
 extension SiteWorkloads {
-    /// Whether a plan depends on what runs at the site, because it drains hosts or replaces pods.
-    public static func affects(_ plan: UpdatePlan) -> Bool {
-        !plan.drainedHosts.isEmpty || plan.diff.layers.contains { $0.impact == .workloadRollout }
+    /// Whether a plan depends on what runs at the site, because it drains hosts, replaces pods, or waits for probes.
+    public static func affects(_ plan: UpdatePlan, from running: ClusterRevision?) -> Bool {
+        let hasProbes = running?.layers.contains { !$0.readyToProceed.isEmpty } == true
+        return !plan.drainedHosts.isEmpty || plan.diff.layers.contains { $0.impact == .workloadRollout }
+            || hasProbes && plan.hosts.contains { $0.impact.touchesHosts }
     }
 
     /// Returns a check of a revision's content with the findings about the workloads, which are stored with it.
@@ -226,9 +228,11 @@ extension UpdatePlan {
 
 extension SiteWorkloads {
     /// Whether all pods of a host can be evicted within their budgets, and are certain to be replaced on other hosts.
+    /// A host with a local volume is needed even without pods.
     public func canSpare(_ host: String) -> Bool {
         var check = DrainCheck(of: self)
         check.drain(host, isLeaving: true)
         return check.findings.isEmpty && !pods.contains { $0.nodeName == host && $0.isFromOperator }
+            && !self.localVolumes.values.contains(host)
     }
 }

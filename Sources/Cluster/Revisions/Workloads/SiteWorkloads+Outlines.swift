@@ -17,7 +17,8 @@ extension SiteWorkloads {
     ///
     /// - Parameter volumes: The PersistentVolumes, which may bind pods to their nodes.
     public init(nodes: [Node], pods: [Pod], budgets: [PodDisruptionBudget], volumes: [Unstructured] = []) {
-        let local = Set(volumes.compactMap { Self.claim(ofLocal: $0, among: nodes) })
+        let hosts = Dictionary(volumes.compactMap { Self.placement(ofLocal: $0, among: nodes) }) { $1 }
+        let local = Set(hosts.keys)
         let running = pods.filter { $0.nodeName != nil && !$0.isFinished && !$0.isDeleting }
         let podOutlines = running.map { Self.outline(of: $0, localClaims: local) }
         let objects = nodes.map { Self.outline(of: $0) } + podOutlines + budgets.map { Self.outline(of: $0) }
@@ -28,6 +29,7 @@ extension SiteWorkloads {
         } else {
             self.init { $0.objects = objects }
         }
+        self.localVolumes = hosts
     }
 
     /// Reads what a host has sent, which is not trusted to keep to the limits.
@@ -46,16 +48,16 @@ extension SiteWorkloads {
         self.objects.map { Kind(json: $0) }.filter { $0.hasKind(Kind.groupKind) }
     }
 
-    /// Returns the claim of a volume that only one node can use, as `namespace/name`.
-    private static func claim(ofLocal volume: Unstructured, among nodes: [Node]) -> String? {
+    /// Returns the claim of a volume that only one node can use, as `namespace/name`, and that node.
+    private static func placement(ofLocal volume: Unstructured, among nodes: [Node]) -> (String, String)? {
         guard let affinity = volume.spec["nodeAffinity", "required"], let claim = volume.spec["claimRef"] else {
             return nil
         }
         var user = Pod(name: volume.name)
         user.spec = ["affinity": ["nodeAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": affinity]]]
-        let placement = PodPlacement(of: user)
-        guard nodes.count(where: placement.selects) == 1 else { return nil }
-        return "\(claim["namespace"]?.stringValue ?? "")/\(claim["name"]?.stringValue ?? "")"
+        let selected = nodes.filter(PodPlacement(of: user).selects)
+        guard selected.count == 1 else { return nil }
+        return ("\(claim["namespace"]?.stringValue ?? "")/\(claim["name"]?.stringValue ?? "")", selected[0].name)
     }
 
     /// Returns a node as it is when it is healthy, since other findings report those that are not.

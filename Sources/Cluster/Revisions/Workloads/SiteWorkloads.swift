@@ -10,6 +10,11 @@ public struct SiteWorkloads: NestedObject {
             "objects", "The outlines of the nodes, the pods and their disruption budgets.")
         public let unmigratableMachines = Field<[UnmigratableMachine]>(
             "unmigratableMachines", "The virtual machines that a drain does not migrate.")
+        public let localVolumes = Field<[String: String]>(
+            "localVolumes", "The host of each volume that only one node can use, by its claim as NAMESPACE/NAME.",
+            .omitEmpty)
+        public let failingProbes = Field<[String]>(
+            "failingProbes", "A sentence for each probe of the running layers that fails now.", .omitEmpty)
         public let omission = Field<String?>("omission", "Why the report has no objects, such as their number.")
     }
 
@@ -27,6 +32,29 @@ public struct SiteWorkloads: NestedObject {
     ) -> [Finding] {
         let machines = self.unmigratableMachines.prefix(UnmigratableMachine.limit)
         let ofMachines: [Finding] = machines.compactMap { $0.finding(for: plan, leaving: leaving) }
-        return drainFindings(for: plan, leaving: leaving, successors: successors) + ofMachines
+        let takesHostsDown = !leaving.isEmpty || plan.hosts.contains { $0.impact.touchesHosts }
+        return leaving.compactMap(lostVolumes) + drainFindings(for: plan, leaving: leaving, successors: successors)
+            + ofMachines + (takesHostsDown ? probeFindings : [])
+    }
+
+    /// These only warn: the site holds the host back by itself, and a probe often fails only for minutes.
+    var probeFindings: [Finding] {
+        self.failingProbes.prefix(20).map {
+            Finding(
+                .warns, .probeFailing, message: "no host goes down while \(DryRunVerdict.excerpt(of: $0))",
+                remedy: "see that it passes; if it cannot, set spec.update.ignoreProbes of the EdgeCluster")
+        }
+    }
+
+    /// A claim counts even if no pod uses it now.
+    private func lostVolumes(of host: String) -> Finding? {
+        let claims = self.localVolumes.filter { $0.value == host }.keys.sorted()
+        guard !claims.isEmpty else { return nil }
+        let names = DryRunVerdict.excerpt(of: claims.prefix(5).joined(separator: ", "))
+        return Finding(
+            .risks, .localVolumeLost, host: host,
+            message: "\(host) has the only copy of the data of the PersistentVolumeClaim\(claims.count > 1 ? "s" : "") "
+                + "\(names)\(claims.count > 5 ? " and \(claims.count - 5) more" : ""), which its removal loses",
+            remedy: "copy that data elsewhere first, or keep \(host)")
     }
 }

@@ -84,6 +84,7 @@ extension ConditionReason {
     public static let notUpdating = ConditionReason("NotUpdating")
     public static let requested = ConditionReason("Requested")
     public static let ended = ConditionReason("Ended")
+    public static let waitingForPreDrainHook = ConditionReason("WaitingForPreDrainHook")
     public static let drainingNode = ConditionReason("DrainingNode")
     public static let waitingForVolumeDetach = ConditionReason("WaitingForVolumeDetach")
     public static let waitingForPreTerminateHook = ConditionReason("WaitingForPreTerminateHook")

@@ -14,7 +14,32 @@ public struct WorkloadReporter: Sendable {
     public func report() async throws -> SiteWorkloads {
         var report = try await scheduling()
         report.unmigratableMachines = try await site.unmigratableMachines()
+        report.failingProbes = try await failingProbes()
         return report
+    }
+
+    private func failingProbes() async throws -> [String] {
+        guard let cluster = try await site.list(EdgeCluster.self).first, !cluster.updatePolicy.ignoresProbes,
+            let name = cluster.currentRevision,
+            let revision = try await site.find(ClusterRevision.self, namespace: cluster.namespace, name: name)
+        else { return [] }
+        var failures: [String] = []
+        for layer in revision.layers {
+            for probe in layer.readyToProceed {
+                guard let cause = try await failure(of: probe) else { continue }
+                failures.append("the probe \(probe.name) of the layer \(layer.name) fails, as it does now: \(cause)")
+            }
+        }
+        return failures
+    }
+
+    private func failure(of probe: ReadinessProbe) async throws -> String? {
+        do {
+            let objects = try await site.objects(probe.key, labelSelector: probe.selector)
+            return probe.failure(among: objects)?.message
+        } catch let error as StatusError where !error.isTransient {
+            return "its objects cannot be read: \(error.message)"
+        }
     }
 
     private func scheduling() async throws -> SiteWorkloads {
@@ -22,11 +47,8 @@ public struct WorkloadReporter: Sendable {
         options.fieldSelector = "status.phase!=Succeeded,status.phase!=Failed"
         options.limit = SiteWorkloads.podLimit + 1
         let pods = try await site.list(Pod.groupKind, options).items.map { Pod($0) }
-        var volumes: [Unstructured] = []
-        if pods.contains(where: { !$0.volumeClaims.isEmpty }) {
-            options.fieldSelector = ""
-            volumes = try await site.list(GroupKind(APIGroup.core, "PersistentVolume"), options).items
-        }
+        options.fieldSelector = ""
+        let volumes = try await site.list(GroupKind(APIGroup.core, "PersistentVolume"), options).items
         var nodes = try await site.list(Node.self)
         // The cordon of an update or a restart ends before the next one starts.
         for index in nodes.indices where ![nil, "maintenance"].contains(nodes[index].annotation(Annotation.cordonedBy))

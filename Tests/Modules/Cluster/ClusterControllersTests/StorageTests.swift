@@ -121,6 +121,79 @@ import Testing
         #expect(!world.members.contains("w"), "\(world.waitReasons)")
     }
 
+    private func withHook(_ event: String) -> TestWorld {
+        var world = TestWorld.running(workers: ["w"])
+        set("hostRemovalHooks", to: ["event": .string(event), "namespace": "storage", "name": "evict"], in: &world)
+        let job: JSONValue = ["spec": ["template": ["spec": ["containers": [["name": "evict", "image": "tools"]]]]]]
+        let cronJob: JSONValue = [
+            "apiVersion": "batch/v1", "kind": "CronJob", "metadata": ["namespace": "storage", "name": "evict"],
+            "spec": ["suspend": true, "jobTemplate": job],
+        ]
+        world.site.put(Unstructured(json: cronJob))
+        return world
+    }
+
+    private func jobs(in world: TestWorld) -> [Unstructured] { world.site.snapshot.list(GroupKind("batch", "Job")) }
+
+    private func endJobs(as type: JSONValue, in world: inout TestWorld) {
+        for var job in jobs(in: world) {
+            job.json["status"] = ["conditions": [["type": type, "status": "True", "message": "no room"]]]
+            world.site.put(job)
+        }
+        world.run(rounds: 5)
+    }
+
+    @Test("A working host is not drained until its hook has succeeded")
+    func awaitsHook() {
+        var world = withHook("pre-host-removal")
+        world.setHosts([], pool: 1)
+        world.run(rounds: 20)
+        let variables: JSONValue = [["name": "CORBEL_HOST", "value": "w"]]
+        #expect(jobs(in: world).map { $0.podTemplate?["spec", "containers"]?.arrayValue?.first?["env"] } == [variables])
+        endJobs(as: "Failed", in: &world)
+        #expect(world.waitReasons.contains("HookFailed") && world.site.get(Node.self, "w")?.isUnschedulable == false)
+        endJobs(as: "Complete", in: &world)
+        world.run { !$0.members.contains("w") }
+        #expect(!world.members.contains("w"), "\(world.waitReasons)")
+    }
+
+    @Test("A host that dies while its hook runs still leaves, and the Job is deleted")
+    func cancelsHook() {
+        var world = withHook("pre-host-removal")
+        world.setHosts([], pool: 1)
+        world.run(rounds: 20)
+        #expect(jobs(in: world).count == 1)
+        world.powerOff("w")
+        world.run(rounds: 300) { !$0.members.contains("w") }
+        world.run(rounds: 10)
+        #expect(!world.members.contains("w") && jobs(in: world).isEmpty, "\(world.waitReasons)")
+    }
+
+    @Test("The hook after the removal of a dead host holds nothing back, and waits for the replacement")
+    func runsHookAfterReplacement() {
+        var world = withHook("post-host-removal")
+        world.powerOff("c")
+        world.setHosts(["a", "b", "x"])
+        for _ in 0..<300 where jobs(in: world).isEmpty { world.step() }
+        #expect(world.members == ["a", "b", "w", "x"] && world.site.get(Node.self, "x") != nil, "\(world.waitReasons)")
+        world.run(rounds: 5)
+        #expect(jobs(in: world).count == 1 && world.waitReasons.contains("HookRunning"))
+        endJobs(as: "Complete", in: &world)
+        #expect(world.site.get(Cluster.self, "edge")?.annotation(Annotation.removedHosts) == nil)
+    }
+
+    @Test("The hook after a removal stops when that host joins again")
+    func sparesReturningHost() {
+        var world = withHook("post-host-removal")
+        world.setHosts([], pool: 1)
+        for _ in 0..<100 where jobs(in: world).isEmpty { world.step() }
+        #expect(jobs(in: world).count == 1)
+        world.setHosts(["w"], pool: 1)
+        world.run { $0.site.get(Node.self, "w")?.isReady == true }
+        world.run(rounds: 10)
+        #expect(jobs(in: world).isEmpty)
+    }
+
     private func withClaims() -> TestWorld {
         var world = TestWorld.running()
         for (name, phase, app) in [("data", "Bound", "till"), ("new", "Pending", "till"), ("logs", "Bound", "web")] {

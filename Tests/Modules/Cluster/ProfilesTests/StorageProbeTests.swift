@@ -51,6 +51,25 @@ struct StorageProbeTests {
     }
 
     @Test(
+        "Only a suspended CronJob is a hook for the removal of hosts",
+        arguments: [
+            ("CronJob", "pre-host-removal", true, nil), ("CronJob", "post-host-removal", true, nil),
+            ("CronJob", "pre-removal", true, "must be pre-host-removal or"),
+            ("CronJob", "pre-host-removal", false, "suspend: true"), ("Job", "pre-host-removal", true, "a CronJob"),
+        ] as [(String, String, Bool, String?)])
+    func collectsRemovalHooks(kind: String, event: String, isSuspended: Bool, problem: String?) {
+        let fixture = StackFixture().with {
+            $0.manifest = """
+                {apiVersion: batch/v1, kind: \(kind), spec: {suspend: \(isSuspended)}, \
+                metadata: {name: evict, namespace: ceph, annotations: {corbel.dev/hook: \(event)} } }
+                """
+        }
+        let hooks = fixture.revision?.layers.flatMap(\.hostRemovalHooks) ?? []
+        #expect(hooks.map { "\($0.event.rawValue) \($0.namespace)" } == (problem == nil ? ["\(event) ceph"] : []))
+        if let problem { #expect("\(fixture.problems)".contains(problem)) }
+    }
+
+    @Test(
         "Settings without effect are refused",
         arguments: [
             ("readyToProceed: [{name: p, object: {apiVersion: v1, kind: Pod}}]", "must have object.name"),

@@ -117,4 +117,24 @@ struct SiteWorkloadsTests {
         #expect(reports[0] == reports[1] && reports[0].pods.map(\.name) == ["till", "till"])
         #expect(reports[0].rehearsed == reports[0])
     }
+
+    @Test("A local volume that no pod uses keeps its host from being spared, and is named when that leaves")
+    func localVolume() {
+        let term: JSONValue = ["matchExpressions": [["key": "host", "operator": "In", "values": ["a"]]]]
+        let spec: JSONValue = [
+            "claimRef": ["namespace": "shop", "name": "data"],
+            "nodeAffinity": ["required": ["nodeSelectorTerms": [term]]],
+        ]
+        let nodes = ["a", "b"].map { name in
+            var node = Node(name: name)
+            node.labels = ["host": name]
+            return node
+        }
+        let site = SiteWorkloads(nodes: nodes, pods: [], budgets: [], volumes: [Unstructured(json: ["spec": spec])])
+        #expect(!site.canSpare("a") && site.canSpare("b"))
+        let revision = RevisionFixture().revision
+        let plan = UpdatePlan(from: revision, to: revision, hosts: [], pools: [])
+        #expect(site.findings(for: plan, leaving: ["a"]).map { $0.reason } == [.localVolumeLost])
+        #expect(site.findings(for: plan, leaving: ["b"]) == [])
+    }
 }

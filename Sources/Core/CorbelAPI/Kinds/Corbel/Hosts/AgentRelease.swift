@@ -20,6 +20,8 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     case convergence = "Convergence"
     /// The agent changes its cluster's endpoint, and the address of a member.
     case renumbering = "Renumbering"
+    /// The agent runs the layers' hooks when a host leaves.
+    case hostRemovalHooks = "HostRemovalHooks"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

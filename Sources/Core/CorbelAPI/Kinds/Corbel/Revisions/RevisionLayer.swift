@@ -28,6 +28,9 @@ public struct RevisionLayer: NestedObject {
             "releases", "The charts that ask whether they are installed or upgraded.", .omitEmpty)
         public let readyToProceed = ProfileLayer.fields.readyToProceed
         public let volumeSnapshots = ProfileLayer.fields.volumeSnapshots
+        public let hostRemovalHooks = Field<[HostRemovalHook]>(
+            "hostRemovalHooks", "The layer's CronJobs that run when a host leaves.", .omitEmpty,
+            .needs(.hostRemovalHooks))
         public let pinsAddresses = Field<Bool>(
             "pinsAddresses", "Whether the layer records the hosts' addresses, which therefore cannot change.",
             .omitEmpty, .needs(.renumbering))

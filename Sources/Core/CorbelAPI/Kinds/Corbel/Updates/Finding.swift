@@ -112,6 +112,10 @@ public struct Finding: NestedObject {
         case dnsInterrupted = "DNSInterrupted"
         /// A virtual machine on a host that goes down is not live-migrated: it stops, or blocks the drain.
         case virtualMachineNotMigrated = "VirtualMachineNotMigrated"
+        /// A host that leaves has the only copy of a volume.
+        case localVolumeLost = "LocalVolumeLost"
+        /// A layer's `readyToProceed` probe fails already, so the first host would wait.
+        case probeFailing = "ProbeFailing"
         /// The site has not reported its workloads, so only those of the layers are checked.
         case workloadsUnknown = "WorkloadsUnknown"
         /// The cluster's API server refuses an object of a layer.
