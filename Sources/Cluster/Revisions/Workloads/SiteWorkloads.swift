@@ -11,10 +11,9 @@ public struct SiteWorkloads: NestedObject {
         public let unmigratableMachines = Field<[UnmigratableMachine]>(
             "unmigratableMachines", "The virtual machines that a drain does not migrate.")
         public let localVolumes = Field<[String: String]>(
-            "localVolumes", "The host of each volume that only one node can use, by its claim as NAMESPACE/NAME.",
-            .omitEmpty)
+            "localVolumes", "The host of each volume that only one node can use, by its claim as NAMESPACE/NAME.")
         public let failingProbes = Field<[String]>(
-            "failingProbes", "A sentence for each probe of the running layers that fails now.", .omitEmpty)
+            "failingProbes", "A sentence for each probe of the running layers that fails now.")
         public let omission = Field<String?>("omission", "Why the report has no objects, such as their number.")
     }
 
