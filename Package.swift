@@ -234,6 +234,7 @@ let package = Package(
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
             settings: optimised),
+        module("Cluster/VolumeBackups", ["CorbelAPI", "APIMachinery", "ClusterControllers"]),
         module(
             "Cluster/Provisioning",
             [
@@ -271,7 +272,8 @@ let package = Package(
             "Host/HostBackups",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "ResourceClient", "ContentStore", "OCI",
-                "RegistryClient", "Snapshots", "ClusterControllers", "Disruption", "Revisions", "Components",
+                "RegistryClient", "Snapshots", "ClusterControllers", "Disruption", "Revisions", "VolumeBackups",
+                "Components",
                 "Datastores", "Distributions", "HostStateMachine", "HostStorage", "HubConnection", "SiteServices",
                 logging,
             ]),
@@ -348,7 +350,8 @@ let package = Package(
         module(
             "Host/SiteServices",
             [
-                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
+                "CorbelAPI", "Effects", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "ControllerRuntime",
                 "HTTPServer", "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Providers",
                 "Provisioning", "Revisions", "Components", "Distributions", "HostStateMachine", "HostStorage",
                 "HubConnection", logging,
@@ -586,6 +589,7 @@ let package = Package(
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
                 "HubSync", "Revisions", "ControllerTestSupport", "Disruption",
             ]),
+        tests("Modules/Cluster/VolumeBackupsTests", ["CorbelAPI", "VolumeBackups"]),
         tests("Modules/Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
         tests(
             "Modules/Cluster/EdgeClusterControllerTests",

@@ -2,7 +2,7 @@ import ClusterControllers
 public import ControlLoop
 public import CorbelAPI
 
-/// Manages the hub's EtcdSnapshots of a cluster: creates the key pair, applies the retention, and tells the site in
+/// Manages the hub's EtcdSnapshots of a cluster: creates the keys, applies the retention, and tells the site in
 /// `status.snapshots` what to take and what to delete.
 public struct SnapshotReconciler: Reconciler {
     /// Returns a new key pair of age, as text.
@@ -36,7 +36,9 @@ public struct SnapshotReconciler: Reconciler {
         }
         let keys = WatchedKind(Secret.groupKind) { secret, _ in
             let cluster = String(secret.name.prefix { $0 != "." })
-            guard secret.name == ObjectName.snapshotKey(cluster) else { return [] }
+            guard [ObjectName.snapshotKey(cluster), ObjectName.volumeKey(cluster)].contains(secret.name) else {
+                return []
+            }
             return [EdgeCluster.key(namespace: secret.namespace, name: cluster)]
         }
         return named + [keys]
@@ -61,6 +63,7 @@ public struct SnapshotReconciler: Reconciler {
         }
         var requests = stored.snapshotRequests
         requests.recipient = recipient(of: stored, in: snapshot, &decision)
+        createVolumeKey(of: stored, in: snapshot, &decision)
         reportMissingKeys(of: snapshots, stored, in: snapshot, &decision)
         // An import creates the origin after the cluster.
         if let key = stored.currentBackup.recipient ?? requests.recipient, key != requests.originRecipient,
@@ -92,6 +95,17 @@ public struct SnapshotReconciler: Reconciler {
             checked.isKeyMissing = !known.contains(stored.recipient)
             decision.updateStatus(checked, from: stored)
         }
+    }
+
+    /// Like the key pair, the Secret has no owner and is never deleted.
+    private func createVolumeKey(of cluster: EdgeCluster, in snapshot: Snapshot, _ decision: inout Decision) {
+        var secret = Secret(namespace: cluster.namespace, name: ObjectName.volumeKey(cluster.name))
+        guard cluster.siteSecretNames.contains(secret.name), snapshot[secret.key] == nil else { return }
+        // 240 random bits, without the prefix that would make it look like a key of age.
+        let password = generateKey().identity.suffix(54)
+        secret.encodedData = [VolumeBackupPolicy.passwordEntry: Base64.encode(Array(password.utf8))]
+        secret.json["immutable"] = true
+        decision.create(secret)
     }
 
     /// Returns the hub's public key once its Secret is stored; `nil` for a cluster that has its own.

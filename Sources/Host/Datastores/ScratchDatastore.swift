@@ -7,8 +7,8 @@ public protocol ScratchDatastore: Sendable {
     func keys(below prefix: String) async throws -> [String]
     /// Passes each key that starts with a prefix to `body`, with its value.
     func forEachValue(below prefix: String, _ body: (_ key: String, _ value: [UInt8]) -> Void) async throws
-    /// Replaces the value of a key that exists.
-    func replaceValue(of key: String, with value: String) async throws
+    /// Sets the value of a key, which may be new.
+    func setValue(of key: String, to value: String) async throws
     func remove(_ keys: [String]) async throws
     /// Saves a snapshot of the instance. The file appears only once it is complete.
     func saveSnapshot(to path: String) async throws

@@ -192,7 +192,7 @@ struct AgentServices: Sendable {
 
     /// Those that connect the host to its site, and serve the site.
     private var siteComponents: [any Component] {
-        let leader = SiteLeader(
+        var leader = SiteLeader(
             registration: registration, effects: effects, hub: hub, access: access, leadership: handover.leadership,
             holder: EndpointController(
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
@@ -203,6 +203,10 @@ struct AgentServices: Sendable {
                 },
                 served: { [record] in try await record.settings()?.last?.servedEndpoints ?? [] }),
             layerContent: { [cache] in try await cache.layerContent($0) }, runtime: runtime, logger: logger)
+        leader.duties = { [registration, access, logger] in
+            VolumeController.components(
+                project: registration.namespace, host: registration.name, access: access, client: $0, logger: logger)
+        }
         let routes = FallbackRouteController(effects: effects) { [settings] in try await settings.nodeAddresses() }
         let own: [any Component] = [
             Service("balancer", balance), APIServerProber(access: access, time: effects.time),

@@ -19,7 +19,7 @@ enum SharedFields {
         EdgeCluster.groupKind: below(
             "spec", "profiles.name profiles.version paused airGapped network update certificates health")
             + poolFields
-            + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient"),
+            + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient volumes"),
         EdgeHost.groupKind: below("spec", "approved consumerRef maintenance os revoked"),
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")
             + ["spec.agentImage"]

@@ -34,6 +34,7 @@ struct ClusterHealth {
             Self.cas(hosts, now: now),
             Self.endpoint(scope), Self.shutdown(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [],
+            scope.edgeCluster?.volumeReport.findings(now: now) ?? [],
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
         hasSubject = [

@@ -99,6 +99,7 @@ public struct ClusterStatusReconciler: Reconciler {
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
         let health = ClusterHealth(scope, layers: plan?.layers ?? [], now: now)
         if let deadline = edgeCluster.drillDeadline, deadline > now { decision.requeue(after: deadline - now) }
+        if let deadline = edgeCluster.volumeReport.nextDeadline(after: now) { decision.requeue(after: deadline - now) }
         if let deadline = AwaitedSnapshot(scope)?.deadline, deadline > now { decision.requeue(after: deadline - now) }
         status.unavailableHosts = scope.machines.filter {
             scope.availability(of: MachineView($0, in: scope), now: now).countsAgainstUpdate

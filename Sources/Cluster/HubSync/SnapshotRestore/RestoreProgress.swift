@@ -85,6 +85,9 @@ struct RestoreProgress {
             let problem = "the cluster has not claimed \(restore.hostName), or it is revoked"
             return block(problem, until: "the host is registered, approved and free", &decision)
         }
+        guard !restore.restoresVolumes || host.agent?.has(.volumeBackups) == true else {
+            return block("the agent of \(host.name) cannot restore volumes", until: "it is updated", &decision)
+        }
         let report = host.restorePreparation.flatMap { $0.id == restore.uid ? $0 : nil }
         switch report?.phase {
         case .failed?:
@@ -112,6 +115,7 @@ struct RestoreProgress {
             $0.snapshotName = restore.snapshotName
             $0.keySecret = restore.keySecretName
             $0.target = revision.forPool(.controlPlane).hostState
+            $0.restoresVolumes = restore.restoresVolumes
         }
     }
 

@@ -17,7 +17,17 @@ public enum RestoreValidation {
             ("spec.snapshotName", restore.snapshotName, problem(of: snapshot, revision, for: restore)),
             ("spec.hostName", restore.hostName, problem(ofHostOf: restore, in: cluster)),
         ]
-        return found.compactMap { field, value, problem in problem.map { .invalid(field, .string(value), $0) } }
+        var problems: [FieldError] = found.compactMap { field, value, problem in
+            problem.map { .invalid(field, .string(value), $0) }
+        }
+        if restore.restoresVolumes, let revision, revision.settings.backup.volumes == nil {
+            let detail = "the cluster had no spec.backup.volumes when the snapshot was taken; choose a later snapshot"
+            problems.append(.invalid("spec.volumes", true, detail))
+        }
+        if restore.restoresVolumes, cluster.currentBackup.volumes == nil {
+            problems.append(.invalid("spec.volumes", true, "needs spec.backup.volumes of the cluster, in effect"))
+        }
+        return problems
     }
 
     private static func problem(of cluster: EdgeCluster) -> String? {

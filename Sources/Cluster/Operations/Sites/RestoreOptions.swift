@@ -6,6 +6,8 @@ public struct RestoreOptions: Sendable, Hashable {
     public var lostHosts: [String]
     /// The new host for each lost host that loses its place in a pool.
     public var replacements: [String: String]
+    /// Whether the volumes get the data of their newest backups.
+    public var restoresVolumes = false
 
     public init(snapshot: String? = nil, lostHosts: [String] = [], replacements: [String: String] = [:]) {
         self.snapshot = snapshot

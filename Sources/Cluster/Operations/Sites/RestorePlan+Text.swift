@@ -40,7 +40,7 @@ extension RestorePlan {
         if !resetHosts.isEmpty {
             lines.append("Then all workloads stop, and these hosts are reset: \(resetHosts.joined(separator: ", ")).")
         }
-        lines.append("The cluster starts on \(firstHost). Volumes keep their current data, and are not rolled back.")
+        lines.append("The cluster starts on \(firstHost). \(volumes)")
         if !cluster.instances.isEmpty {
             let machines = cluster.instances.map { $0.host }.joined(separator: ", ")
             lines.append(
@@ -48,6 +48,15 @@ extension RestorePlan {
                     + "created without reporting them to the hub are deleted.")
         }
         return lines + absences
+    }
+
+    private var volumes: String {
+        guard restoresVolumes else {
+            let kept = "Volumes keep their current data, and are not rolled back."
+            return cluster.currentBackup.volumes == nil ? kept : "\(kept) Their backups are not used."
+        }
+        return "Each volume that has a backup loses its current data, and gets that of its newest backup. Pods wait "
+            + "for the data of their volumes."
     }
 
     private var absences: [String] {
@@ -84,7 +93,7 @@ extension RestorePlan {
     }
 
     /// `{cluster, snapshot, snapshotTime, ageSeconds, revision, kubernetesVersion, firstHost, resetHosts, lostHosts,
-    /// replacements: {old: new}, leavesUpdate, needsKey, consequences}`.
+    /// replacements: {old: new}, volumes, leavesUpdate, needsKey, consequences}`.
     public var json: JSONValue {
         var json: JSONValue = [
             "cluster": .string(cluster.name), "snapshot": .string(snapshot.name),
@@ -93,6 +102,7 @@ extension RestorePlan {
         ]
         json["revision"] = snapshot.clusterRevision.map { .string($0) }
         json["kubernetesVersion"] = snapshot.kubernetesVersion.map { .string($0) }
+        json["volumes"] = .bool(restoresVolumes)
         json["resetHosts"] = JSONValue(resetHosts)
         json["lostHosts"] = JSONValue(lostHosts)
         json["replacements"] = JSONValue(replacements)

@@ -17,6 +17,8 @@ public struct RestorePlan: Sendable {
     public let replacements: [String: String]
     /// The cluster's unfinished restore, if any.
     public let unfinished: ClusterRestore?
+    /// Whether the volumes get the data of their newest backups.
+    public let restoresVolumes: Bool
     /// The cluster's pools after the replacements.
     let pools: [HostPool]
     let now: Timestamp
@@ -45,6 +47,7 @@ public struct RestorePlan: Sendable {
         (resetHosts, lostHosts, replacements, pools) = (sorted.reset, sorted.lost, sorted.replacements, sorted.pools)
         self.cluster = cluster
         self.unfinished = unfinished
+        restoresVolumes = options.restoresVolumes || unfinished?.restoresVolumes == true
         self.now = now
     }
 
@@ -65,7 +68,10 @@ public struct RestorePlan: Sendable {
 
     /// The unfinished restore, if the plan only continues it.
     public var continued: ClusterRestore? {
-        unfinished.flatMap { $0.snapshotName == snapshot.name && $0.hostName == firstHost ? $0 : nil }
+        guard let unfinished, unfinished.snapshotName == snapshot.name, unfinished.hostName == firstHost,
+            unfinished.restoresVolumes == restoresVolumes
+        else { return nil }
+        return unfinished
     }
 
     /// Whether the snapshot is encrypted to a key that only the user has.
@@ -79,6 +85,7 @@ public struct RestorePlan: Sendable {
         restore.snapshotName = snapshot.name
         restore.hostName = firstHost
         restore.lostHosts = lostHosts
+        restore.restoresVolumes = restoresVolumes
         return restore
     }
 }

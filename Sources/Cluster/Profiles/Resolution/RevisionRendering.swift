@@ -64,6 +64,7 @@ struct RevisionRendering {
         objects.complete(&rendered, readers: macros.evaluator.readers)
         completeProbes(of: &rendered)
         collectRemovalHooks(of: &rendered)
+        addBackupImage(to: &rendered)
         checkNamespaces(of: rendered)
         checkKubeProxy(of: distribution, in: rendered)
         warnings += AddOnReplacements(of: input, rendered, distribution).warnings
@@ -159,6 +160,14 @@ struct RevisionRendering {
                 warnings.append(source.warning(.probeMismatch, "check the probe \(probe.name): \(mismatch)"))
             }
         }
+    }
+
+    /// As an image of a layer, it is pinned, checked by plans, and included in bundles.
+    private func addBackupImage(to rendered: inout [RevisionLayer]) {
+        guard let image = input.cluster.backup.volumes.flatMap({ ImageReference($0.image) }),
+            let index = rendered.firstIndex(where: { $0.type == .k8s })
+        else { return }
+        rendered[index].images = Set(rendered[index].images + [image.description]).sorted()
     }
 
     /// Lists the CronJobs that run when a host leaves, so that a site finds them without the layers' objects.

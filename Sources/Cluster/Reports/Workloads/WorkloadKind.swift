@@ -7,6 +7,9 @@ public struct WorkloadKind: Sendable, Hashable {
     public static let event = WorkloadKind("", "Event", "events")
     public static let namespace = WorkloadKind("", "Namespace", "namespaces")
     public static let configMap = WorkloadKind("", "ConfigMap", "configmaps")
+    public static let claim = WorkloadKind("", "PersistentVolumeClaim", "persistentvolumeclaims")
+    public static let volumeBackup = WorkloadKind(VolumeBackup.definition)
+    public static let volumeRestore = WorkloadKind(VolumeRestore.definition)
     public static let virtualMachine = WorkloadKind("kubevirt.io", "VirtualMachine", "virtualmachines")
     public static let machineInstance = WorkloadKind("kubevirt.io", "VirtualMachineInstance", "virtualmachineinstances")
     public static let migration = WorkloadKind(
@@ -22,16 +25,21 @@ public struct WorkloadKind: Sendable, Hashable {
     public static let inTrees =
         restartable + [
             WorkloadKind("apps", "ReplicaSet", "replicasets"), WorkloadKind("batch", "CronJob", "cronjobs"),
-            WorkloadKind("batch", "Job", "jobs"), pod,
-            WorkloadKind("", "PersistentVolumeClaim", "persistentvolumeclaims"),
+            WorkloadKind("batch", "Job", "jobs"), pod, claim,
         ]
 
     public let groupKind: GroupKind
     public let plural: String
+    private let version: String
 
-    private init(_ group: String, _ kind: String, _ plural: String) {
+    private init(_ group: String, _ kind: String, _ plural: String, version: String = "v1") {
         groupKind = GroupKind(group, kind)
         self.plural = plural
+        self.version = version
+    }
+
+    private init(_ definition: ResourceDefinition) {
+        self.init(definition.group, definition.kind, definition.plural, version: definition.groupVersion.version)
     }
 
     /// Returns `nil` unless the kind is one of ``inTrees``.
@@ -40,7 +48,7 @@ public struct WorkloadKind: Sendable, Hashable {
         self = known
     }
 
-    public var apiVersion: String { groupKind.group.isEmpty ? "v1" : "\(groupKind.group)/v1" }
+    public var apiVersion: String { groupKind.group.isEmpty ? version : "\(groupKind.group)/\(version)" }
 
     /// Returns the path of a collection or an object. An empty namespace stands for all.
     public func path(in namespace: String, name: String? = nil) -> String {

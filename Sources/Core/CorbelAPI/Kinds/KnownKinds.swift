@@ -22,6 +22,9 @@ extension ResourceRegistry {
         UsageHistory.definition,
     ]
 
+    /// The kinds that never leave a site.
+    private static let siteKinds: [ResourceDefinition] = [VolumeBackup.definition, VolumeRestore.definition]
+
     private static let coreKinds: [ResourceDefinition] = [
         Namespace.definition, Secret.definition, ConfigMap.definition, Event.definition, Lease.definition,
         CertificateSigningRequest.definition,
@@ -57,7 +60,7 @@ extension ResourceRegistry {
     /// The kinds that Corbel reads and writes at a site.
     public static let site = ResourceRegistry(
         coreKinds + accessKinds + workloadKinds
-            + (corbelKinds + clusterKinds).map { $0.mappingSchema(\.acrossReleases) }
+            + (corbelKinds + clusterKinds + siteKinds).map { $0.mappingSchema(\.acrossReleases) }
             + [CustomResourceDefinition.definition])
 }
 

@@ -62,5 +62,8 @@ public enum ObjectName {
     public static func snapshot(_ suffix: String, of cluster: String) -> String { "\(cluster).\(suffix)" }
     /// The Secret with the hub's key pair for a cluster's snapshots; see ``SnapshotKeyEntry``.
     public static func snapshotKey(_ cluster: String) -> String { "\(cluster).snapshot-key" }
+
+    /// Returns the name of the Secret with the password of a cluster's volume backups.
+    public static func volumeKey(_ cluster: String) -> String { "\(cluster).volume-key" }
     public static func inventory(_ layer: String, of cluster: String) -> String { "\(cluster)-layer-\(layer)" }
 }

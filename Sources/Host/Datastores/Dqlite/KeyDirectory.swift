@@ -14,8 +14,10 @@ struct KeyDirectory: ScratchDatastore {
         }
     }
 
-    func replaceValue(of key: String, with value: String) async throws {
-        guard let index = try await allKeys().firstIndex(of: key) else { return }
+    func setValue(of key: String, to value: String) async throws {
+        let keys = try await allKeys()
+        let index = keys.firstIndex(of: key) ?? keys.count
+        try await files.writeDurably(path(index, "key"), Array(key.utf8), mode: 0o600)
         try await files.writeDurably(path(index, "data"), Array(value.utf8), mode: 0o600)
     }
 

@@ -61,7 +61,7 @@ struct ScratchEtcd: ScratchDatastore {
         }
     }
 
-    func replaceValue(of key: String, with value: String) async throws {
+    func setValue(of key: String, to value: String) async throws {
         try await etcdctl(["put", key], input: value)
     }
 

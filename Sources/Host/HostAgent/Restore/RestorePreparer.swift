@@ -88,7 +88,8 @@ struct RestorePreparer: Sendable {
         let routed = try await routedEffects(for: request)
         let restore = try PreparedRestore(id: request.id, configuration: executor.configuration, effects: routed)
         await report(.preparing, "restoring the snapshot into a scratch etcd", on: request)
-        let obsolete = ObsoleteKeys(namespace: registration.namespace, cluster: request.clusterName)
+        var obsolete = ObsoleteKeys(namespace: registration.namespace, cluster: request.clusterName)
+        obsolete.restoresVolumes = request.restoresVolumes
         try await restore.prepare(from: archive, with: key, removing: obsolete, on: registration.name)
     }
 

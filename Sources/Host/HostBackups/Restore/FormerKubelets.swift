@@ -1,5 +1,6 @@
 import CorbelAPI
 import Datastores
+import HostStateMachine
 import SiteServices
 
 /// Takes away in a snapshot what the kubelets of all other hosts could do. Any of them may have been revoked since. The
@@ -32,20 +33,40 @@ struct FormerKubelets {
         try await datastore.remove(bound)
     }
 
+    /// Writes an admission policy and perhaps its binding, which are then enforced from the API server's first request on.
+    ///
+    /// - Throws: ``HostFailure`` (`invalid`) if the cluster encrypts them.
+    func store(_ objects: [Unstructured], in datastore: any ScratchDatastore) async throws {
+        guard try await encryptsPolicies(datastore) == false else {
+            throw HostFailure(.invalid, "volumes are restored only with admission policies that are not encrypted")
+        }
+        for (index, var object) in objects.enumerated() {
+            let plural = index == 0 ? "validatingadmissionpolicies" : "validatingadmissionpolicybindings"
+            // An API server takes an object without a UID for one that does not exist, and refuses to update it.
+            object.uid = "\(id)-\(object.name)-\(index)"
+            object.json["metadata", "creationTimestamp"] = .string(now.rfc3339)
+            object.json["metadata", "generation"] = 1
+            // API servers read JSON as well as protobuf.
+            try await datastore.setValue(
+                of: "\(ObsoleteKeys.root)\(plural)/\(object.name)", to: object.json.encodedText)
+        }
+    }
+
     /// The snapshot's policy would accept its own members, and refuse a new first host.
     private func restrictPolicy(in datastore: any ScratchDatastore) async throws {
+        // An API server that encrypts this kind may refuse plain text, and would then admit no request.
+        guard try await encryptsPolicies(datastore) == false else {
+            return try await datastore.remove([Self.policyKey])
+        }
+        try await store([NodeAccess.Rules(members: [firstHost]).policy[0]], in: datastore)
+    }
+
+    /// Returns `nil` if the snapshot has no policy, as with Kubernetes 1.29.
+    private func encryptsPolicies(_ datastore: any ScratchDatastore) async throws -> Bool? {
         var isEncrypted: Bool?
         try await datastore.forEachValue(below: Self.policyKey) { key, value in
             if key == Self.policyKey { isEncrypted = value.starts(with: "k8s:enc:".utf8) }
         }
-        // An API server that encrypts this kind may refuse plain text, and would then admit no request.
-        guard isEncrypted == false else { return try await datastore.remove([Self.policyKey]) }
-        var policy = NodeAccess.Rules(members: [firstHost]).policy[0]
-        // An API server takes an object without a UID for one that does not exist, and refuses to update it.
-        policy.uid = id
-        policy.json["metadata", "creationTimestamp"] = .string(now.rfc3339)
-        policy.json["metadata", "generation"] = 1
-        // API servers read JSON as well as protobuf.
-        try await datastore.replaceValue(of: Self.policyKey, with: policy.json.encodedText)
+        return isEncrypted
     }
 }

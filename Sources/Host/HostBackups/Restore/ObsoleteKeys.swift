@@ -12,6 +12,8 @@ public struct ObsoleteKeys: Sendable {
     /// The namespace and the name of the EdgeCluster.
     let namespace: String
     let cluster: String
+    /// Whether volumes are restored too, so that no pod may exist before their data is back.
+    public var restoresVolumes = false
 
     public init(namespace: String, cluster: String) {
         self.namespace = namespace
@@ -45,7 +47,9 @@ public struct ObsoleteKeys: Sendable {
             let parts = key.dropFirst(Self.root.count).split(separator: "/").map(String.init)
             guard let first = parts.first, let name = parts.last, parts.count > 1 else { return false }
             switch first {
-            case "minions", "csinodes", "masterleases", APIGroup.corbel: return true
+            case "minions", "csinodes", "masterleases": return true
+            case APIGroup.corbel: return parts[1] != VolumeBackup.definition.plural
+            case "pods" where restoresVolumes, "volumeattachments" where restoresVolumes: return true
             case "leases": return ["kube-node-lease", "kube-system"].contains(parts[1])
             // A joining host looks for the datastore's members among the mirror pods.
             case "pods": return parts[1] == "kube-system" && hosts.contains { name.hasSuffix("-\($0)") }

@@ -5,6 +5,7 @@ public import Effects
 public import HostStateMachine
 public import HostStorage
 public import PKI
+import VolumeBackups
 
 /// What a host has prepared to start a cluster from. It survives a reset and a reboot.
 ///
@@ -63,8 +64,11 @@ public struct PreparedRestore: Sendable {
         from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys, on host: String
     ) async throws {
         let others = FormerKubelets(firstHost: host, id: id, now: effects.time.now)
-        try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot] datastore in
+        try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot, id] datastore in
             try await others.exclude(from: datastore)
+            if obsolete.restoresVolumes {
+                try await others.store(RestoreGate.policy(ofClusterRestore: id), in: datastore)
+            }
             let keys = try await datastore.keys(below: ObsoleteKeys.root)
             try await datastore.remove(obsolete.select(from: keys))
             try await datastore.saveSnapshot(to: snapshot)

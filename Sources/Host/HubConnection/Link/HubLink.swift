@@ -369,6 +369,13 @@ public actor HubLink {
         }
     }
 
+    /// Returns the URL of the proxy through which the site reaches a bucket, with its credentials; `nil` for none.
+    public func proxy(for bucket: SnapshotBucket) -> String? {
+        guard let host = ServerURL(bucket.url)?.host, let url = site.proxy?.url(for: host) else { return nil }
+        return "http://" + (url.credentials.map { "\($0)@" } ?? "")
+            + "\(SocketEndpoint(host: url.host, port: url.port))"
+    }
+
     /// Returns a client of a server outside the site, through the site's proxy.
     public func externalClient(_ identity: ClientIdentity, of host: String) throws -> any HTTPClient {
         var routed = identity.routed(to: host, by: site)

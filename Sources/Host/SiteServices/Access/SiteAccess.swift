@@ -24,7 +24,7 @@ public struct SiteAccess: Sendable {
     /// The bootstrap Secret that another host has last decrypted for this one.
     let decryptedBootstrap = Observed<Secret?>(nil)
     private let project: String
-    private let kubeconfigs: KubeconfigReader
+    let kubeconfigs: KubeconfigReader
 
     public init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint, project: String)
     {
@@ -52,7 +52,7 @@ public struct SiteAccess: Sendable {
     }
 
     /// Returns a client with the ``ProjectMapping``.
-    func inProject(_ site: any ResourceClient) -> any ResourceClient {
+    public func inProject(_ site: any ResourceClient) -> any ResourceClient {
         let mapping = ProjectMapping(project: project) { try await directory.usesReservedNamespace(at: site) }
         return MappedClient(base: site, mapping: mapping)
     }

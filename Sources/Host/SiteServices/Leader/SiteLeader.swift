@@ -11,7 +11,7 @@ public import Logging
 import PKI
 import Providers
 import Provisioning
-import ResourceClient
+public import ResourceClient
 
 /// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
 /// from the hub and status to it. A site continues without the link when it is down.
@@ -26,6 +26,8 @@ public struct SiteLeader: Sendable {
     let holder: EndpointController
     /// Loads the content of a layer.
     let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
+    /// Returns further components of the leader, given a client that shows all namespaces as they are.
+    public var duties: @Sendable (any ResourceClient) -> [any Component] = { _ in [] }
     let runtime: ComponentRuntime
     let logger: Logger
 
@@ -150,7 +152,7 @@ public struct SiteLeader: Sendable {
             NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger),
             Service("provisioning") { try await provision(site) }, power,
         ]
-        try await runTogether([runner.run, { try await runtime.run(components) }])
+        try await runTogether([runner.run, { try await runtime.run(components + duties(unmapped)) }])
     }
 
     private func provision(_ site: any ResourceClient) async throws {

@@ -46,7 +46,9 @@ public struct WorkloadReporter: Sendable {
         var options = ListOptions()
         options.fieldSelector = "status.phase!=Succeeded,status.phase!=Failed"
         options.limit = SiteWorkloads.podLimit + 1
+        // A backup that a drain interrupts starts again.
         let pods = try await site.list(Pod.groupKind, options).items.map { Pod($0) }
+            .filter { $0.label(VolumeBackup.taskLabel) == nil }
         options.fieldSelector = ""
         let volumes = try await site.list(GroupKind(APIGroup.core, "PersistentVolume"), options).items
         var nodes = try await site.list(Node.self)

@@ -42,6 +42,7 @@ enum Causes {
             let layer = cluster.layers?.first { $0.name[...] == named }
             return layer.map { ConsolePath.workloads(of: cluster, "layers", $0.name) } ?? tab("layers")
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: return tab("backups")
+        case .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring: return tab("backups")
         case .updateHalted: return tab("updates")
         case .siteUnreachable, .siteShutDown, .restored, .more, nil: return tab("history")
         case .kubernetesDown, .quorumLost, .noHosts, .datastoreAlarm, .datastoreNearlyFull: return tab("pools")

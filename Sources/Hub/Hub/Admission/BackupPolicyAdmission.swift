@@ -1,5 +1,7 @@
+import APIMachinery
 import APIServer
 import CorbelAPI
+import OCI
 import PKI
 import Registry
 
@@ -17,7 +19,22 @@ struct BackupPolicyAdmission: AdmissionPlugin {
         if let url = policy.bucket?.url, S3Location(url) == nil {
             problems.append(.invalid("spec.backup.s3.url", .string(url), "must be https://HOST[:PORT]/BUCKET[/PREFIX]"))
         }
+        if let volumes = policy.volumes { problems += Self.problems(of: volumes, hasBucket: policy.bucket != nil) }
         guard problems.isEmpty else { throw request.invalid(problems) }
         return request.object
+    }
+
+    private static func problems(of volumes: VolumeBackupPolicy, hasBucket: Bool) -> [FieldError] {
+        var problems: [FieldError] = []
+        if !hasBucket { problems.append(.forbidden("spec.backup.volumes", "needs a bucket in spec.backup.s3")) }
+        if (try? LabelSelector(parsing: volumes.selector)) == nil {
+            let detail = "must be a label selector, such as `backup!=false`"
+            problems.append(.invalid("spec.backup.volumes.selector", .string(volumes.selector), detail))
+        }
+        if ImageReference(volumes.image) == nil {
+            let detail = "must be the name of a container image"
+            problems.append(.invalid("spec.backup.volumes.image", .string(volumes.image), detail))
+        }
+        return problems
     }
 }

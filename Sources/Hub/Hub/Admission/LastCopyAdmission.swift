@@ -78,6 +78,10 @@ struct LastCopyAdmission: AdmissionPlugin {
             let isKept = try await client.find(Namespace.self, name: namespace)?.isDeleting == false
             return isKept ? "the Secret has the key that opens the data of \(name) without its TPM" : nil
         }
+        if secret.name == ObjectName.volumeKey(name) {
+            let isKept = try await client.find(Namespace.self, name: namespace)?.isDeleting == false
+            return isKept ? "the Secret has the password of all volume backups of \(name)" : nil
+        }
         let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
         if secret.name == ObjectName.snapshotKey(name) {
             guard let recipient = secret.snapshotRecipient,

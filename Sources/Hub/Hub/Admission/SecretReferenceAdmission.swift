@@ -44,7 +44,7 @@ struct SecretReferenceAdmission: AdmissionPlugin {
         if cluster.backup.bucket?.json != old?.backup.bucket?.json,
             let name = cluster.backup.bucket?.credentialsFrom?.name
         {
-            names.append(name)
+            names += [name, ObjectName.volumeKey(cluster.name)]
         }
         // Whoever has the private key can open `status.snapshots.origin`.
         if cluster.backup.recipient != old?.backup.recipient { names.append(ObjectName.origin(cluster.name)) }

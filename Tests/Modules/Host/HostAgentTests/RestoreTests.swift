@@ -83,7 +83,8 @@ struct RestoreTests {
                 var stored: [UInt8] = []
                 try await $0.forEachValue(below: "/registry/" + policy) { _, value in stored = value }
                 let restored = Unstructured(json: try JSONValue(parsing: stored))
-                #expect(restored.spec == NodeAccess.Rules(members: ["b2"]).policy[0].spec && restored.uid == "r-1")
+                #expect(
+                    restored.spec == NodeAccess.Rules(members: ["b2"]).policy[0].spec && restored.uid.hasPrefix("r-1"))
             }
         }
     }

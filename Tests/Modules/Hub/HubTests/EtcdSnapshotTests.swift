@@ -189,6 +189,21 @@ struct EtcdSnapshotTests {
         try await keep(1)
     }
 
+    @Test("A cluster with a bucket gets a password for its volumes, which goes to its site and is not lost by mistake")
+    func createsVolumeKey() async throws {
+        let key = Secret.key(namespace: "default", name: "shop.volume-key")
+        try await reconcile()
+        #expect(try await !client.exists(key))
+        let bucket: JSONValue = ["url": "https://s3.example.com/b", "credentialsFrom": ["name": "bucket"]]
+        let cluster = try await client.amend(EdgeCluster.key(namespace: "default", name: "shop"), by: "test") { _ in
+            ["spec": ["backup": ["s3": bucket]]]
+        }
+        try await reconcile()
+        #expect(Secret(try await client.get(key)).encodedData["password"] != nil)
+        #expect(EdgeCluster(cluster).copiedSecretNames.contains(key.name))
+        await #expect(throws: StatusError.self) { try await editor.delete(key) }
+    }
+
     @Test("A key in use is neither changed nor deleted unconfirmed, and a snapshot reports what it has lost")
     func guardsKeyAndReportsLosses() async throws {
         let recipient = "age1" + String(repeating: "q", count: 58)

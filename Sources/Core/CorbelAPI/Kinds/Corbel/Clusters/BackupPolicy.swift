@@ -1,4 +1,4 @@
-/// When a cluster's etcd is saved, and where the snapshots go: `EdgeCluster.spec.backup`.
+/// When a cluster's etcd and its volumes are saved, and where the copies go: `EdgeCluster.spec.backup`.
 public struct BackupPolicy: NestedObject {
     public final class Fields: Sendable {
         public let intervalMinutes = Field<Int>(
@@ -16,6 +16,9 @@ public struct BackupPolicy: NestedObject {
                 + "and can read the snapshots.", .ageRecipient)
         public let bucket = Field<SnapshotBucket?>(
             "s3", "The bucket to which hosts copy the snapshots. If unset, they go to the hub's registry.")
+        public let volumes = Field<VolumeBackupPolicy?>(
+            "volumes", "Copies the data of PersistentVolumeClaims to the bucket too. `{}` has the defaults.",
+            .needs(.volumeBackups))
     }
 
     public static let fields = Fields()
@@ -29,6 +32,43 @@ public struct BackupPolicy: NestedObject {
     public var drillInterval: Duration? {
         self.drillIntervalMinutes > 0 ? .seconds(60 * self.drillIntervalMinutes) : nil
     }
+}
+
+/// Which volumes are copied to the cluster's bucket, and when: `EdgeCluster.spec.backup.volumes`.
+public struct VolumeBackupPolicy: NestedObject {
+    public final class Fields: Sendable {
+        public let intervalMinutes = Field<Int>(
+            "intervalMinutes", "The time between the backups of a volume: a day if unset. 0 turns the schedule off.",
+            ifAbsent: 1440, .range(0...44_640))
+        public let keep = Field<Int>(
+            "keep", "How many backups of each volume are kept: 7 if unset.", ifAbsent: 7, .range(1...50))
+        public let selector = Field<String>(
+            "selector", "A label selector for the claims, as for `kubectl get -l`. If unset, all bound claims.",
+            .length(0...1024), .omitEmpty)
+        public let rate = Field<Int?>(
+            "rateKbps", "The bandwidth for backups and restores, in kbit/s. If unset, `spec.downloadRateKbps`.",
+            .range(100...100_000_000))
+        public let usesSnapshots = Field<Bool>(
+            "useSnapshots",
+            "Whether to copy from a CSI snapshot if the driver has a VolumeSnapshotClass: yes if unset.",
+            ifAbsent: true)
+        public let quiesceSeconds = Field<Int>(
+            "quiesceSeconds", "The longest time between an application's two hooks: 60 if unset.", ifAbsent: 60,
+            .range(10...3600))
+        public let image = Field<String>(
+            "image", "A container image with `sh` and restic 0.18 or later. If unset, restic's own.",
+            ifAbsent: "docker.io/restic/restic:0.18.1", .length(1...512))
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// The time between scheduled backups; `nil` if there are none.
+    public var interval: Duration? { self.intervalMinutes > 0 ? .seconds(60 * self.intervalMinutes) : nil }
+
+    /// The entry of the Secret ``ObjectName/volumeKey(_:)`` that has the password of restic's repository.
+    public static let passwordEntry = "password"
 }
 
 /// A directory for snapshots in S3-compatible storage.

@@ -33,10 +33,12 @@ extension EdgeCluster {
     /// The Secret with the key that updates the endpoint's DNS name.
     public var dnsKeySecretName: String? { self.network?.dynamicDNS?.keyFrom?.name }
 
-    /// The Secrets of users that control-plane hosts receive as they are.
+    /// The Secrets that outlive the cluster, and that control-plane hosts receive as they are.
     public var siteSecretNames: [String] {
         let bucket: String? = currentBackup.bucket?.credentialsFrom?.name
-        let names: [String?] = [dnsKeySecretName, bucket, self.infrastructure?.credentialsFrom?.name]
+        // Also without `volumes`, so that every archive in the bucket has it from the start.
+        let volumeKey: String? = bucket == nil ? nil : ObjectName.volumeKey(name)
+        let names: [String?] = [dnsKeySecretName, bucket, volumeKey, self.infrastructure?.credentialsFrom?.name]
         let ofBMCs: [String] = self.bmcs.values.compactMap { $0.credentialsFrom?.name }
         return variableSecretNames + names.compactMap(\.self) + Set(ofBMCs).sorted()
     }

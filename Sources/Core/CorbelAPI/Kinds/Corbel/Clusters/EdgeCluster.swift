@@ -86,7 +86,8 @@ public struct EdgeCluster: TypedResource, JSONView {
                 "enabled afterSeconds",
                 because: "it touches only hosts that are unreachable"))
         public let backup = Field<BackupPolicy>(
-            "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty,
+            "spec.backup", "When etcd and volumes are saved, and where to. By default etcd alone, daily, to the hub.",
+            .omitEmpty,
             .rolledOut)
         private let certificateSpec = FieldSchema(
             "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.",
@@ -243,6 +244,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let volumeSnapshots = Field<[VolumeSnapshotSummary]>(
             "status.volumeSnapshots", "The state of each policy for VolumeSnapshots.", .extensible, .count(0...4096),
             .omitEmpty, .siteToHub)
+        public let volumeReport = Field<VolumeReport>(
+            "status.volumes", "The PersistentVolumeClaims, and their newest backups.", .extensible, .omitEmpty,
+            .siteToHub)
         public let restoreDrill = Field<RestoreDrill?>(
             "status.restoreDrill", "Whether the newest snapshot restores into a scratch etcd.", .extensible, .siteToHub)
         public let site = Field<SiteAddress?>(

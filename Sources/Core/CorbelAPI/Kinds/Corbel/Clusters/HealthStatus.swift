@@ -131,6 +131,12 @@ public struct HealthStatus: NestedObject {
         case restoreDrillFailed = "RestoreDrillFailed"
         /// No restore drill has passed in time.
         case restoreDrillOverdue = "RestoreDrillOverdue"
+        /// The last backup of a volume has failed.
+        case volumeBackupFailed = "VolumeBackupFailed"
+        /// A volume has not been backed up in time.
+        case volumeBackupOverdue = "VolumeBackupOverdue"
+        /// The pods of a volume are stopped until its data is restored.
+        case volumeRestoring = "VolumeRestoring"
         /// A CA of the cluster expires soon, and has to be rotated.
         case caExpires = "CAExpires"
         /// A Kubernetes certificate expires soon, and is not being renewed.

@@ -22,6 +22,8 @@ public enum AgentCapability: String, Sendable, Hashable, CaseIterable {
     case renumbering = "Renumbering"
     /// The agent runs the layers' hooks when a host leaves.
     case hostRemovalHooks = "HostRemovalHooks"
+    /// The agent backs up volumes, and restores them.
+    case volumeBackups = "VolumeBackups"
 }
 
 /// The version and the capabilities of an agent, as `corbel-agent version -o json` prints them.

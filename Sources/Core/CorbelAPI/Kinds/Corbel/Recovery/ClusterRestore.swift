@@ -21,6 +21,10 @@ public struct ClusterRestore: TypedResource, JSONView {
             "The Secret whose entry `identity` opens the snapshot; if unset, that with the hub's key. If the restore "
                 + "owns the Secret, the hub deletes it after use.",
             .length(1...253), .immutable)
+        public let restoresVolumes = Field<Bool>(
+            "spec.volumes",
+            "Whether each volume that has a backup gets the data of its newest one, and loses its present data.",
+            .omitEmpty, .immutable)
 
         private let status = FieldSchema("status", "The progress of the restore.")
         private let waits = RecordedWait.statusField

@@ -27,6 +27,8 @@ public struct RestoreRequest: NestedObject {
         public let keySecret = Field<String>(
             "keySecretName", "The Secret with the private key. The host may read it as long as it has this request.")
         public let target = Field<HostState?>("target", "What the hosts ran when the snapshot was taken.")
+        public let restoresVolumes = Field<Bool>(
+            "volumes", "Whether pods with volumes have to wait until their data is back.", .omitEmpty)
     }
 
     public static let fields = Fields()
