@@ -15,7 +15,7 @@ public enum CorbelCommands {
             name: "Cluster",
             subcommands: [
                 ClusterCommand.self, TemplateCommand.self, RolloutCommands.self, FleetCommand.self,
-                SnapshotCommand.self, AlertCommand.self,
+                SnapshotCommand.self, VolumeCommand.self, AlertCommand.self,
                 ReceiverCommand.self,
             ]),
         CommandGroup(

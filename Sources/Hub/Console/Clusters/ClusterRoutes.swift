@@ -35,6 +35,11 @@ enum ClusterRoutes {
         .get(base + "/support-bundle/download", SupportBundlePage.download),
         .action(base + "/backups", SnapshotActions.take),
         .form(base + "/backups/policy", page: BackupPolicyForm.page, submit: BackupPolicyForm.submit),
+        .page(base + "/backups/volumes", VolumePages.list),
+        .action(base + "/backups/volumes/:namespace/:claim", VolumePages.backUp),
+        .form(
+            base + "/backups/volumes/:namespace/:claim/restore", page: VolumePages.restorePage,
+            submit: VolumePages.restore),
         .get(base + "/backups/:snapshot/download", SnapshotActions.download),
         .form(base + "/backups/:snapshot/delete", page: SnapshotActions.deletionPage, submit: SnapshotActions.delete),
         .form(base + "/restore", page: RestoreForm.page, submit: RestoreForm.submit),

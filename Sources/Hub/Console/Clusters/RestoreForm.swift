@@ -57,6 +57,7 @@ enum RestoreForm {
         let form = context.form
         var options = RestoreOptions(
             snapshot: try form.required("snapshot"), lostHosts: lost(among: hosts, of: cluster))
+        options.restoresVolumes = form.isChecked("volumes")
         for host in options.lostHosts {
             let new = form["replace-\(host)"]
             if options.replacements.values.contains(new) {
@@ -79,6 +80,11 @@ enum RestoreForm {
         let note = "The cluster starts again with its objects from that time. Nothing changes before you confirm."
         return HTML.card("What to restore", subtitle: note) {
             context.form.select("snapshot", "Snapshot", taken, value: context.query["snapshot"] ?? "")
+            if cluster.currentBackup.volumes != nil {
+                context.form.checkbox(
+                    "volumes", "Restore the volumes too",
+                    hint: "Each gets the data of its newest backup, and loses its own.")
+            }
             for host in lost(among: hosts, of: cluster).filter(named.contains) {
                 context.form.select("replace-\(host)", "\(host) is unreachable", remedies)
             }
@@ -98,7 +104,8 @@ enum RestoreForm {
 
     private static func summary(of plan: RestorePlan) -> String {
         let replaced = plan.replacements.map { "\($0.key)=\($0.value)" }.sorted()
-        let parts = [[plan.snapshot.name, plan.firstHost, plan.continued?.name ?? ""], plan.lostHosts, replaced]
+        let source = [plan.snapshot.name, plan.firstHost, plan.continued?.name ?? ""]
+        let parts = [source + (plan.restoresVolumes ? ["volumes"] : []), plan.lostHosts, replaced]
         return parts.map { $0.joined(separator: ",") }.joined(separator: ";")
     }
 }

@@ -44,7 +44,7 @@ struct ClusterCommand: ParsableCommand {
                 The command shows a plan and asks for confirmation. One host then tests the \
                 snapshot; until that has succeeded, `corbel delete clusterrestore NAME` cancels the restore. After \
                 that, all hosts are reset, and the cluster starts again with the objects, the CA and the revision of \
-                the snapshot. Volumes keep their current data.
+                the snapshot. Volumes keep their current data, unless --overwrite-volumes restores them too.
 
                 The restore continues without the command. To follow it again, or to declare further hosts lost, \
                 repeat the command while the restore is unfinished.
@@ -56,6 +56,7 @@ struct ClusterCommand: ParsableCommand {
                   corbel cluster restore site --snapshot site.before-migration
                   corbel cluster restore site --lost host-2,host-3
                   corbel cluster restore site --replace host-1=new-1 --key snapshots.key
+                  corbel cluster restore site --overwrite-volumes site
                   corbel cluster restore site --from https://s3.example.com/b --key site.key
                 """)
 
@@ -89,6 +90,12 @@ struct ClusterCommand: ParsableCommand {
         @Option(help: ArgumentHelp("Lost hosts, and the free hosts that take their places.", valueName: "old=new,..."))
         var replace: [String] = []
 
+        @Option(
+            help: ArgumentHelp(
+                "Also give each volume the data of its newest backup. The cluster's name confirms that.",
+                valueName: "cluster"))
+        var overwriteVolumes: String?
+
         @Flag(help: "Only show the plan.")
         var dryRun = false
 
@@ -100,6 +107,10 @@ struct ClusterCommand: ParsableCommand {
         private func choices() throws -> RestoreOptions {
             func items(_ values: [String]) -> [String] { values.flatMap { $0.split(separator: ",") }.map(String.init) }
             var choices = RestoreOptions(snapshot: snapshot, lostHosts: items(lost))
+            if let overwriteVolumes, overwriteVolumes != name {
+                throw ValidationError("--overwrite-volumes \(overwriteVolumes): must be the cluster's name, \(name)")
+            }
+            choices.restoresVolumes = overwriteVolumes != nil
             for item in items(replace) {
                 let pair = item.split(separator: "=").map(String.init)
                 guard pair.count == 2, choices.replacements[pair[0]] == nil,
@@ -133,6 +144,9 @@ struct ClusterCommand: ParsableCommand {
                 if !isConfirmed { try await confirm(plan.text, context) }
                 var restore = try await plan.start(identity: identity, with: client)
                 if !waiting.doesNotWait { restore = try await wait(for: restore, client, context) }
+                if restore.phase == .completed, restore.restoresVolumes {
+                    try await waitForVolumes(of: restore, client, context)
+                }
                 let text =
                     restore.phase == .completed
                     ? "restored \(name) from \(restore.snapshotName)\n"
@@ -164,6 +178,26 @@ struct ClusterCommand: ParsableCommand {
             }
             guard try await context.confirm("Restore \(name)?") else {
                 throw UserFacingError("\(name) was not restored; nothing was changed")
+            }
+        }
+
+        private func waitForVolumes(
+            of restore: ClusterRestore, _ client: KubeClient, _ context: CommandContext
+        ) async throws {
+            let waiter = ObjectWaiter(
+                client: client, time: context.time, progress: context.progress, timeout: waiting.limit,
+                awaited: "restored its volumes")
+            let key = EdgeCluster.key(namespace: restore.namespace, name: name)
+            let report = try await waiter.wait(for: key) { object -> VolumeReport? in
+                guard let report = object.map({ EdgeCluster($0).volumeReport }), report.restoreID == restore.uid else {
+                    return nil
+                }
+                let steps = report.claims.compactMap { claim in claim.restore.map { "\(claim.name): \($0)" } }
+                for step in steps { context.progress.event(step) }
+                return steps.isEmpty ? report : nil
+            }
+            for claim in report.claims where claim.backedUpAt == nil {
+                context.progress.event("warning: the volume \(claim.name) has no backup, and was left as it is")
             }
         }
 

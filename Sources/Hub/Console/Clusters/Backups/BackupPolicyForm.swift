@@ -11,6 +11,7 @@ enum BackupPolicyForm {
             form.render(submit: "Save", cancel: back, editing: cluster) {
                 schedule(of: cluster.backup, form)
                 storage(of: cluster.backup, form)
+                volumes(of: cluster.backup, form)
             }
         }
     }
@@ -41,6 +42,23 @@ enum BackupPolicyForm {
         }
     }
 
+    private static func volumes(of policy: BackupPolicy, _ form: FormState) -> HTML {
+        let (volumes, path) = (policy.volumes ?? VolumeBackupPolicy(), "spec.backup.volumes")
+        return HTML.card("Volumes") {
+            form.checkbox("volumes", "Copy the data of volumes to the bucket", isOn: policy.volumes != nil, path: path)
+            form.text(
+                "volumeInterval", "Minutes between backups", value: "\(volumes.intervalMinutes)",
+                hint: "0 turns the schedule off.", path: "\(path).intervalMinutes")
+            form.text("volumeKeep", "Backups to keep of each volume", value: "\(volumes.keep)", path: "\(path).keep")
+            form.text(
+                "selector", "Label selector", value: volumes.selector, hint: "Without it, all claims are backed up.",
+                placeholder: "backup!=false", path: "\(path).selector")
+            form.text(
+                "rate", "Bandwidth in kbit/s", value: volumes.rate.map { "\($0)" } ?? "",
+                hint: "Without it, the cluster's download rate applies.", path: "\(path).rateKbps")
+        }
+    }
+
     static func submit(_ context: PageContext) async throws -> Submission {
         let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
         var policy = BackupPolicy()
@@ -54,6 +72,14 @@ enum BackupPolicyForm {
                 $0.url = url
                 $0.credentialsFrom = SecretName { $0.name = secret }
             }
+        }
+        if form.isChecked("volumes") {
+            var volumes = cluster.backup.volumes ?? VolumeBackupPolicy()
+            if let minutes = try form.integer("volumeInterval") { volumes.intervalMinutes = minutes }
+            if let count = try form.integer("volumeKeep") { volumes.keep = count }
+            volumes.selector = form["selector"]
+            volumes.rate = try form.integer("rate")
+            policy.volumes = volumes
         }
         let write = try form.edit(cluster) { $0.backup = policy }
         let back = ConsolePath.cluster(cluster, page: "backups")

@@ -29,6 +29,7 @@ struct BackupsTab {
             empty: .emptyState("No snapshots yet", text, icon: .history), columns: tab.columns)
         return details.page {
             HTML.card("Policy", actions: details.mayEdit ? edit : HTML()) { tab.policy }
+            VolumePages.card(of: cluster, now: context.now)
             HTML.card("Snapshots", actions: mayCreate ? take : HTML()) { table }
         }
     }
@@ -40,10 +41,17 @@ struct BackupsTab {
         let drill = policy.drillInterval.map { "Every \(HumanDuration.text($0))" } ?? "Off"
         return HTML.facts {
             HTML.fact("Schedule", schedule ?? "Off")
+            HTML.fact("Volumes", volumes)
             HTML.fact("Destination", policy.bucket?.url ?? "The hub")
             HTML.fact("Key", key)
             HTML.fact("Restore drill") { HTML([.value(drill), .detail(cluster.restoreDrillSentence(now: now))]) }
         }
+    }
+
+    private var volumes: String {
+        guard let policy = cluster.currentBackup.volumes else { return "Not backed up" }
+        let schedule = policy.interval.map { "Every \(HumanDuration.text($0))" } ?? "On request"
+        return "\(schedule), keeping the newest \(policy.keep)"
     }
 
     private var columns: [TableColumn<EtcdSnapshot>] {
