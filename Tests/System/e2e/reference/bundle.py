@@ -26,7 +26,7 @@ SNAPSHOT_CRDS = [
 def create(directory: Path, later_systems: list[dict]):
     """Writes the bundle into a lab's directory, with a version of the infra profile for each OS image."""
     print(f"         creating a bundle from {CONTENT or 'the registries'}", flush=True)
-    crds = _snapshot_crds()
+    crds = snapshot_crds()
     images = [systems.system(FIRST_VERSION), *(systems.system(**arguments) for arguments in later_systems)]
     source = directory / "source"
     source.mkdir()
@@ -97,7 +97,7 @@ def _push_content(hub: Hub):
             hub.apply(pack)
 
 
-def _snapshot_crds() -> str:
+def snapshot_crds() -> str:
     if CONTENT:
         return content(f"packs/snapshot-crds-{SNAPSHOTTER}.yaml").read_text()
     try:

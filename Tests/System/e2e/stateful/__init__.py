@@ -1,0 +1,1 @@
+"""Workloads with data for the lab: PostgreSQL, Ceph, local volumes, and their backups."""
