@@ -350,7 +350,7 @@ let package = Package(
         module(
             "Host/SiteServices",
             [
-                "CorbelAPI", "Effects", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime",
                 "HTTPServer", "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Providers",
                 "Provisioning", "Revisions", "Components", "Distributions", "HostStateMachine", "HostStorage",

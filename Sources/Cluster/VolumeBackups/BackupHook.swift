@@ -57,4 +57,15 @@ public struct BackupHook: Sendable, Hashable {
         canRun = pod.containerStatuses.contains { $0["name"] == .string(container) && $0["state", "running"] != nil }
         mayFail = value("on-error") == "Continue"
     }
+
+    /// The arguments with which `kubectl` runs it.
+    public var kubectlArguments: [String] {
+        ["exec", "--namespace=\(pod.namespace)", pod.name, "--container=\(container)", "--"] + command
+    }
+
+    /// Returns whether the last line of `kubectl exec` is about the API server or the kubelet, and not the command.
+    public static func hasNotReachedPod(_ failure: String) -> Bool {
+        ["Error from server", "Unable to connect", "The connection to the server"].contains(where: failure.hasPrefix)
+            || ["error dialing backend", "error sending request", "unable to upgrade"].contains(where: failure.contains)
+    }
 }

@@ -64,12 +64,14 @@ public struct Restic: Sendable {
 
     /// Makes the volume equal to a backup. Only what differs is downloaded.
     public func restore(_ id: String, isBlock: Bool) -> String {
-        let command =
-            isBlock
-            ? "restic dump --no-lock \(id) /volume > volume"
-            : "restic restore --json --no-lock \(id) --target . --delete --sparse --exclude-xattr security.selinux"
         // restic does not wait for the disk.
-        return script([command, isBlock ? "sync volume" : "sync -f volume"])
+        guard !isBlock else { return script(["restic dump --no-lock \(id) /volume > volume", "sync volume"]) }
+        return script([
+            // restic 0.18 replaces a changed file that has hard links, but then writes only the parts that differed.
+            "find volume -xdev -type f -links +1 -exec rm {} +",
+            "restic restore --json --no-lock \(id) --target . --delete --sparse --verify --exclude-xattr security.selinux",
+            "sync -f volume",
+        ])
     }
 
     /// A pod's log is read up to 64 KiB.

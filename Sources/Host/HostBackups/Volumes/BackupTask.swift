@@ -216,42 +216,6 @@ struct BackupTask {
 }
 
 extension VolumeSite {
-    /// Runs a hook, and returns whether it has succeeded.
-    ///
-    /// - Throws: `invalid` if it has failed and must not, and the errors of the API server.
-    fileprivate func run(_ hook: BackupHook) async throws -> Bool {
-        let failure: String? = try await firstResult(of: [
-            { try await access.execute(hook.command, in: hook.pod, container: hook.container) },
-            {
-                try await time.sleep(for: hook.timeout)
-                return "it has not ended within \(hook.timeout.goNotation)"
-            },
-        ])
-        guard let failure, !hook.mayFail else { return failure == nil }
-        throw StatusError(
-            .invalid, "the \(hook.event.rawValue)-backup hook of the pod \(hook.pod.name) failed: \(failure)")
-    }
-
-    /// Runs the post-backup hook that a backup may owe, and returns why it has failed.
-    ///
-    /// - Throws: The errors of the API server, after which the hook is still owed.
-    @discardableResult
-    func resume(after backup: VolumeBackup) async throws -> StatusError? {
-        guard let name = backup.quiescedPod else { return nil }
-        var failure: StatusError?
-        if let pod = try await client.find(Pod.self, namespace: backup.claimNamespace, name: name),
-            pod.phase == "Running", !pod.isDeleting
-        {
-            do {
-                if let hook = try BackupHook(.after, of: pod), hook.canRun { _ = try await run(hook) }
-            } catch let error as StatusError where error.reason == .invalid {
-                failure = error
-            }
-        }
-        try await changeStatus(of: backup) { $0.quiescedPod = nil }
-        return failure
-    }
-
     /// Keeps a VirtualMachine for its restore, in a Secret because it may have user data.
     fileprivate func save(_ machine: Unstructured) async throws {
         var secret = Secret(namespace: VolumeBackup.namespace, name: Self.secretName(of: machine.key))

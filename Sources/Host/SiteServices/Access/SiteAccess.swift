@@ -24,7 +24,7 @@ public struct SiteAccess: Sendable {
     /// The bootstrap Secret that another host has last decrypted for this one.
     let decryptedBootstrap = Observed<Secret?>(nil)
     private let project: String
-    let kubeconfigs: KubeconfigReader
+    private let kubeconfigs: KubeconfigReader
 
     public init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint, project: String)
     {

@@ -61,7 +61,9 @@ enum VolumePages {
                 }
             }
         }
-        return page("Volumes", frame, content)
+        var page = page("Volumes", frame, content)
+        page.isLive = true
+        return page
     }
 
     private static func row(_ backup: VolumeBackup, _ frame: WorkloadFrame) -> [HTML] {
