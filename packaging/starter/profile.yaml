@@ -48,6 +48,9 @@ spec:
       type: csi
       pack: {name: local-path-provisioner, version: @local-path-provisioner@}
       values: |
+        pack:
+          # The provisioner creates a volume's directory with a pod that mounts a path of the host.
+          namespaceLabels: {local-path-storage: pod-security.kubernetes.io/enforce=privileged}
         charts:
           local-path-provisioner:
             # A volume is a directory on one host. It survives updates, but not the loss of that host.

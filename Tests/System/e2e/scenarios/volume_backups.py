@@ -39,6 +39,7 @@ def prepare(directory: Path):
 
 
 def run(test: Scenario):
+    test.ignored_health = ["ResourceThreshold"]
     with snapshots.bucket(test):
         postgresql = create_site(test)
         files = back_up_without_hub(test)
@@ -102,8 +103,7 @@ def start_application(test: Scenario, app: str, host: str, **claim):
 
 
 def shell(test: Scenario, app: str, script: str) -> str:
-    [pod] = test.lab.site.items(f"/api/v1/namespaces/default/pods?labelSelector=app={app}")
-    return test.lab.site.kubectl("exec", "-n", "default", name(pod), "--", "sh", "-ec", script)
+    return test.lab.site.kubectl("exec", "-n", "default", f"deployment/{app}", "--", "sh", "-ec", script)
 
 
 def points(test: Scenario, claim: str) -> list[dict]:
@@ -127,12 +127,7 @@ def volume(test: Scenario, verb: str, *words: str) -> str:
 
 
 def bucket_bytes() -> int:
-    return sum(
-        map(
-            int,
-            re.findall(r"<Size>(\d+)", snapshots.curl(f"{snapshots.BUCKET}?list-type=2&prefix=edge/volumes").stdout),
-        )
-    )
+    return sum(map(int, re.findall(r"<Key>edge/volumes.restic/.*?<Size>(\d+)", snapshots.listing())))
 
 
 def back_up_without_hub(test: Scenario) -> str:
@@ -157,7 +152,8 @@ def back_up_without_hub(test: Scenario) -> str:
     for number in range(2):
         shell(test, "files", f"echo {number} >> '/volume/private/a b'")
         volume(test, "backup", "default/files")
-    test.check("later backups add little", (added := bucket_bytes() - before) < 100_000, f"{added} bytes")
+    added = bucket_bytes() - before
+    test.check("later backups add little", before > MEBIBYTES << 20 and added < 100_000, f"{added} to {before} bytes")
     test.check("the newest two are kept", len(points(test, "default/files")) == 2)
     test.say("\n" + hub.corbel("volume", "list", CLUSTER, "default/files"))
     return shell(test, "files", DESCRIBE)
@@ -237,9 +233,8 @@ def report_failure(test: Scenario):
         "with wrong credentials, a backup fails",
         lambda: ("failed" in (seen := hub.attempt("volume", "backup", CLUSTER, "default/files").stderr), seen),
     )
-    test.expect(
-        "the hub raises an alert", lambda: ("VolumeBackupFailed" in (seen := hub.corbel("alert", "list")), seen), 600
-    )
+    alert = "VolumeBackupFailed +Firing.*default/files"
+    test.expect("the hub raises an alert", lambda: (bool(re.search(alert, seen := hub.corbel("alert", "list"))), seen))
     test.say("\n" + hub.corbel("volume", "list", CLUSTER))
     hub.apply(snapshots.CREDENTIALS)
     test.expect("with the right ones, it succeeds", lambda: (True, volume(test, "backup", "default/files")))

@@ -15,7 +15,7 @@ IMAGE = "corbel.dev/lab/postgresql:15"
 CLAIM = "default/data-postgresql-0"
 PORT = 30432
 #: For a layer. Hosts get only the images of their revision from the hub.
-VALUES = f"pack: {{content: {{images: [image: '{IMAGE}']}}}}\n"
+VALUES = f"pack:\n  content: {{images: [image: '{IMAGE}']}}\n"
 
 
 def root() -> Path:
