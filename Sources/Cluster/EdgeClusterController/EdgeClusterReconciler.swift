@@ -235,7 +235,9 @@ public struct EdgeClusterReconciler: Reconciler {
             return history.latest.map { ($0, targetStatus(of: $0, input, settings, problems)) }
         case .resolved(let resolved):
             status.record(warnings: resolved.warnings, now: now)
-            if !resolved.isRevert { status.acceptPools(withoutValuesIn: ClusterRevision(json: ["spec": resolved.spec])) }
+            if !resolved.isRevert {
+                status.acceptPools(withoutValuesIn: ClusterRevision(json: ["spec": resolved.spec]))
+            }
             LayerSecrets.ensure(resolved, of: cluster, in: snapshot, &decision)
             var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
             guard next.resourceVersion.isEmpty else { return (next, .desired(warnings: resolved.warnings)) }

@@ -43,7 +43,11 @@ struct EncryptionKeys {
     private static func keys(in providers: Substring, at list: Int) -> [Key] {
         var keys: [Key] = []
         var key = Key(list: list, provider: "")
-        let field = /(identity|aescbc|aesgcm|secretbox|kms)["']?\s*:|(name|secret|endpoint)["']?\s*:[\s"'>|+-]*?([\w$\/][^\s"',{}]*)/
+        let field =
+            #/
+            (identity|aescbc|aesgcm|secretbox|kms)["']?\s*:
+            |(name|secret|endpoint)["']?\s*:[\s"'>|+-]*?([\w$\/][^\s"',{}]*)
+            /#
         for (_, provider, field, value) in providers.matches(of: field).map(\.output) {
             if let provider { key = Key(list: list, provider: provider) }
             if field == "name" { key.name = value ?? "" } else if let value { key.source = value }

@@ -69,7 +69,8 @@ public struct Restic: Sendable {
         return script([
             // restic 0.18 replaces a changed file that has hard links, but then writes only the parts that differed.
             "find volume -xdev -type f -links +1 -exec rm {} +",
-            "restic restore --json --no-lock \(id) --target . --delete --sparse --verify --exclude-xattr security.selinux",
+            "restic restore --json --no-lock \(id) --target . --delete --sparse --verify "
+                + "--exclude-xattr security.selinux",
             "sync -f volume",
         ])
     }

@@ -54,7 +54,7 @@ public enum RestoreGate {
             "expression": .string("!has(object.spec.volumes) || !object.spec.volumes.exists(v, \(isClosed))"),
             "reason": "Forbidden",
             "message": .string(
-                "a volume of this pod is being restored; see `kubectl get volumerestores -n \(VolumeBackup.namespace)`"),
+                "a volume of the pod is being restored; see `kubectl get volumerestores -n \(VolumeBackup.namespace)`"),
         ]
         return Unstructured.admissionPolicy(
             name,

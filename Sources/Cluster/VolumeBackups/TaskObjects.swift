@@ -2,8 +2,8 @@ public import CorbelAPI
 
 /// The temporary objects of a backup or a restore.
 ///
-/// A *mover* runs restic in Corbel's namespace, so no application can read the bucket's credentials. It reaches a volume
-/// where the kubelet has mounted it for another pod: the application's, or else a *holder*, which only sleeps.
+/// A *mover* runs restic in Corbel's namespace, so no application can read the bucket's credentials. It reaches a
+/// volume where the kubelet has mounted it for another pod: the application's, or else a *holder*, which only sleeps.
 public struct TaskObjects: Sendable {
     /// The name of each pod's only container.
     public static let container = "restic"

@@ -25,7 +25,8 @@ public struct AppliedObject: Sendable, Hashable {
         let network = isHost ? EdgeHost(object).site.network.warnings(at: "spec.site.network") : []
         return network
             + keptHosts.map { host in
-                "\(object.name) keeps \(host), which the file omits, because another tool has added that host; to remove "
+                "\(object.name) keeps \(host), which the file omits, because another tool has added that host; "
+                    + "to remove "
                     + "the host, run `corbel cluster remove-host \(object.name) \(host) -n \(object.namespace)`"
                     + ", which loses the host's local volumes"
             }

@@ -88,7 +88,7 @@ public struct VolumeRestorePlan: Sendable {
         let earlier = backup.points.first { $0.claimUID != point.claimUID }
         if point == backup.points.first, let earlier {
             consequences.append(
-                "The claim was deleted and created again before that backup. The last one of the former claim is \(earlier.id)."
+                "The claim has been created again. The last backup of the former claim is \(earlier.id)."
             )
         }
         if point.consistency == .inconsistent {

@@ -33,7 +33,7 @@ struct FormerKubelets {
         try await datastore.remove(bound)
     }
 
-    /// Writes an admission policy and perhaps its binding, which are then enforced from the API server's first request on.
+    /// Writes an admission policy and perhaps its binding. They hold from the API server's first request on.
     ///
     /// - Throws: ``HostFailure`` (`invalid`) if the cluster encrypts them.
     func store(_ objects: [Unstructured], in datastore: any ScratchDatastore) async throws {

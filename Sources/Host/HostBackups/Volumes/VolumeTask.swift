@@ -59,17 +59,17 @@ struct VolumeTask: Sendable {
         _ = try await site.client.apply(Unstructured(environment), by: VolumeSite.manager, force: true)
     }
 
-    /// Calls `obstacle` until it returns `nil`.
+    /// Calls `blocker` until it returns `nil`.
     ///
-    /// - Parameter obstacle: Returns what is still awaited, as a sentence.
+    /// - Parameter blocker: Returns what is still awaited, as a sentence.
     /// - Throws: `timeout`, with that sentence.
-    func wait(for limit: Duration? = timeout, _ obstacle: () async throws -> String?) async throws {
+    func wait(for limit: Duration? = timeout, _ blocker: () async throws -> String?) async throws {
         let start = site.time.uptime
         while true {
             var cause: String?
             do {
                 try await check()
-                cause = try await obstacle()
+                cause = try await blocker()
                 guard let cause else { return }
                 try await report(cause)
             } catch let error as StatusError where error.isTransient || error.reason == .conflict {

@@ -17,7 +17,8 @@ struct EncryptionKeyTests {
         "Keys change only in Kubernetes' order of steps",
         arguments: [
             ("a", "ab", nil), ("ab", "ba", nil), ("ba", "b", nil), ("a", "ba", "the aescbc key b is new"),
-            ("a", "b", "the aescbc key a is in use"), ("ba", "a", "the aescbc key b is in use"), ("a", "A", "the aescbc key a is in use"),
+            ("a", "b", "the aescbc key a is in use"), ("ba", "a", "the aescbc key b is in use"),
+            ("a", "A", "the aescbc key a is in use"),
         ] as [(String, String, String?)])
     func steps(from: String, to: String, expected: String?) {
         let problem = Self.keys(Self.text(from)).problem(changingTo: Self.keys(Self.text(to)), isRevert: false)
@@ -28,10 +29,12 @@ struct EncryptionKeyTests {
     @Test(
         "The notation does not matter",
         arguments: [
-            #"{"kind":"EncryptionConfiguration","resources":[{"providers":[{"aescbc":{"keys":[{"secret":"husha=","name":"a"}]}}]}]}"#,
+            #"{"kind":"EncryptionConfiguration","resources":"#
+                + #"[{"providers":[{"aescbc":{"keys":[{"secret":"husha=","name":"a"}]}}]}]}"#,
             text("a").replacing("secret: ", with: "secret: >-\n          "),
             "cat > /etc/keys << EOF\n\(text("a"))EOF", Base64.encode(Array(text("a").utf8)),
-            "kind: EncryptionConfiguration\nproviders:\n# - identity: {}\n- aescbc: {keys: [{name: 'a', secret: husha=}]}",
+            "kind: EncryptionConfiguration\nproviders:\n# - identity: {}\n"
+                + "- aescbc: {keys: [{name: 'a', secret: husha=}]}",
         ])
     func notations(text: String) {
         let (found, expected) = (Self.keys(text), Self.keys(Self.text("a")))

@@ -8,7 +8,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 from corbel_dev.lab import releases
-from corbel_dev.lab.lab import CLUSTER, FIRST_VERSION, control_plane
+from corbel_dev.lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, control_plane
 
 from .. import recovery
 from ..scenario import Scenario
@@ -84,7 +84,7 @@ def run(test: Scenario):
         test.check("the chart's generated password is the same", air_gap.password(test) == password)
         test.check("the new hub wants no update", not lab.updates())
         hub.corbel("snapshot", "create", CLUSTER, "--name", "later", "--timeout", "2m")
-        later = hub.api.get(f"{snapshots.SNAPSHOTS}/{CLUSTER}.later")["status"]
+        later = hub.api.get(f"{CORBEL_API}/etcdsnapshots/{CLUSTER}.later")["status"]
         test.check(
             "the next snapshot goes to the same bucket, for the same key",
             all(later[each] == snapshot["status"][each] for each in ["s3", "recipient"]),
