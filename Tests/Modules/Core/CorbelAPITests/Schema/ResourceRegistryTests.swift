@@ -44,7 +44,7 @@ struct ResourceRegistryTests {
             Set(hub.subtracting(site).map(\.kind))
                 == Set(accounts + own + ["Event", "MachinePool", "Service"]))
         let workloads = ["Pod", "Deployment", "DaemonSet", "PodDisruptionBudget"]
-        #expect(site.subtracting(hub).map(\.kind).sorted() == workloads.sorted())
+        #expect(site.subtracting(hub).map(\.kind).sorted() == workloads.sorted() + ["VolumeBackup", "VolumeRestore"])
         #expect(ResourceRegistry.hub[Node.groupKind]?.isReadOnly == true)
     }
 
