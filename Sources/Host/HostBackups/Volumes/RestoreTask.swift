@@ -111,6 +111,11 @@ struct RestoreTask {
                 throw Refusal(
                     message: "the claim \(claim.name) exists; set `overwrite` to confirm the loss of its data")
             }
+            if let host = restore.host, let bound = try await site.bound(claim.key), bound.host != host,
+                !bound.needsNewVolume(for: restore, nodes: try await site.client.list(Node.self))
+            {
+                throw Refusal(message: "spec.host: the volume of \(claim.name) exists, and does not move to \(host)")
+            }
             if let mode = template?["spec", "volumeMode"], mode != claim.spec["volumeMode"] {
                 throw Refusal(message: "the claim \(claim.name) needs the volumeMode \(mode.encodedText) of the backup")
             }
