@@ -19,7 +19,7 @@ public struct WorkloadReporter: Sendable {
     }
 
     private func failingProbes() async throws -> [String] {
-        guard let cluster = try await site.list(EdgeCluster.self).first, !cluster.updatePolicy.ignoresProbes,
+        guard let cluster = try await cluster(), !cluster.updatePolicy.ignoresProbes,
             let name = cluster.currentRevision,
             let revision = try await site.find(ClusterRevision.self, namespace: cluster.namespace, name: name)
         else { return [] }
@@ -31,6 +31,15 @@ public struct WorkloadReporter: Sendable {
             }
         }
         return failures
+    }
+
+    /// Returns `nil` before the pivot, when the site does not serve Corbel's kinds yet.
+    private func cluster() async throws -> EdgeCluster? {
+        do {
+            return try await site.list(EdgeCluster.self).first
+        } catch let error as StatusError where error.reason == .notFound {
+            return nil
+        }
     }
 
     private func failure(of probe: ReadinessProbe) async throws -> String? {
