@@ -14,6 +14,11 @@ enum ForeignFields {
         if manifest.groupKind == ClusterRole.groupKind, manifest.json["aggregationRule"]?.objectValue != nil {
             stripped.json["rules"] = nil
         }
+        if manifest.groupKind == CustomResourceDefinition.groupKind,
+            let versions = manifest.spec["versions"]?.arrayValue
+        {
+            stripped.json["spec", "versions"] = .array(withoutRetired(versions, of: live, managers))
+        }
         let injectors = caInjectors(among: managers)
         guard !injectors.isEmpty else { return stripped }
         stripped.json["spec", caBundleField] = nil
@@ -37,6 +42,26 @@ enum ForeignFields {
         managers.contains { manager in
             manager["subresource"] == "scale" && manager["fieldsV1", "f:spec", "f:replicas"] != nil
         }
+    }
+
+    /// Leaves out the former versions of a CRD that its operator has removed, as CDI's does at each start.
+    private static func withoutRetired(
+        _ versions: [JSONValue], of live: Unstructured, _ managers: [JSONValue]
+    ) -> [JSONValue] {
+        let isEdited = managers.contains {
+            $0["manager"]?.stringValue != LayerReconciler.fieldManager && $0["fieldsV1", "f:spec", "f:versions"] != nil
+        }
+        guard isEdited, let stored = versions.first(where: { $0["storage"] == true }).map(age) else { return versions }
+        let remaining = (live.spec["versions"]?.arrayValue ?? []).map { $0["name"] }
+        return versions.filter { remaining.contains($0["name"]) || !age(of: $0).lexicographicallyPrecedes(stored) }
+    }
+
+    /// Orders versions as they are usually introduced: v1alpha1, v1beta1, v1, v2alpha1. Other names come last.
+    private static func age(of version: JSONValue) -> [Int] {
+        guard let match = version["name"]?.stringValue?.wholeMatch(of: /v([0-9]+)(?:(alpha|beta)([0-9]+))?/) else {
+            return [.max]
+        }
+        return [Int(match.1) ?? .max, match.2.map { $0 == "alpha" ? 0 : 1 } ?? 2, match.3.flatMap { Int($0) } ?? 0]
     }
 
     /// Returns the controllers that have replaced the manifest's CA bundle.

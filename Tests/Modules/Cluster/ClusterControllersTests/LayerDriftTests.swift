@@ -172,6 +172,29 @@ import Testing
         #expect(site.server.snapshot[web]?.spec["paused"] == false)
     }
 
+    @Test(
+        "An operator may retire the versions of its CRD that precede the stored one",
+        arguments: [
+            ("v1alpha1", "v1beta1", true), ("v1beta2", "v1", true), ("v1", "v2alpha1", true), ("v2", "v10", true),
+            ("v2alpha1", "v1", false), ("v1", "v1beta1", false), ("latest", "v1", false),
+        ])
+    func keepsRetiredVersion(removed: String, stored: String, staysRemoved: Bool) {
+        let key = CustomResourceDefinition.key(name: "cdis.cdi.kubevirt.io")
+        let versions: [JSONValue] = [["name": .string(removed)], ["name": .string(stored), "storage": true]]
+        var site = LayeredSite([
+            [
+                "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+                "metadata": ["name": .string(key.name)], "spec": ["versions": .array(versions)],
+            ]
+        ])
+        site.run()
+        change(key, of: &site, by: "operator", owning: ["f:spec": ["f:versions": [:]]]) {
+            $0["spec", "versions"] = [versions[1]]
+        }
+        site.run(minutes: 3)
+        #expect(site.server.snapshot[key]?.spec["versions"]?.arrayValue?.count == (staysRemoved ? 1 : 2))
+    }
+
     @Test("The CA bundle of a webhook belongs to its controller once that has written it")
     func keepsInjectedCABundle() {
         let kind = GroupKind("admissionregistration.k8s.io", "ValidatingWebhookConfiguration")
