@@ -72,6 +72,7 @@ public struct SiteGateway: RequestHandler {
             let pod = Pod.key(namespace: rest[0], name: rest[1])
             return try await rest[2] == "log" ? log(of: pod, request, at: site()) : shell(in: pod, request, at: site())
         case ("screens", 2) where isPost: return try await screen(of: rest[1], in: rest[0], request, at: site())
+        case ("uploads", 2) where isPost: return try await upload(to: rest[1], in: rest[0], request, at: site())
         case ("services", 2) where isPost: return try await grant(rest[1], in: rest[0], request, at: site())
         default: throw StatusError.noSuchPath
         }

@@ -24,6 +24,11 @@ public enum GatewayPath {
         path("screens", cluster, [virtualMachine.namespace, virtualMachine.name])
     }
 
+    /// Returns the path that takes the content of a DataVolume.
+    public static func upload(to dataVolume: ObjectKey, in cluster: ObjectKey) -> String {
+        path("uploads", cluster, [dataVolume.namespace, dataVolume.name])
+    }
+
     /// - Parameter port: As Kubernetes' proxy takes it: `NAME:PORT`, or `https:NAME:PORT`.
     public static func service(_ port: String, in namespace: String, of cluster: ObjectKey) -> String {
         path("services", cluster, [namespace, port])

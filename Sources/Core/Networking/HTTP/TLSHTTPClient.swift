@@ -96,7 +96,21 @@ public struct TLSHTTPClient: Effects.HTTPClient {
     private static let lowestRate = 128
 
     public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
-        let response = try await execute(request, idleTimeout: request.timeout)
+        try await read(execute(request, idleTimeout: request.timeout), to: request, limit: limit)
+    }
+
+    /// Sends a request whose body is produced while it is sent. The request's timeout covers all of that.
+    ///
+    /// - Parameter body: Returns the next chunk, or `nil` at the end. If it throws, the connection is closed, so that
+    ///   the server does not take the part for the whole.
+    public func send(
+        _ request: HTTPRequest, streaming body: @escaping @Sendable () async throws -> [UInt8]?, limit: Int
+    ) async throws -> HTTPResponse {
+        let stream = HTTPClientRequest.Body.stream(RequestChunks(produce: body), length: .unknown)
+        return try await read(execute(request, body: stream, idleTimeout: request.timeout), to: request, limit: limit)
+    }
+
+    private func read(_ response: HTTPStream, to request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
         let start = ContinuousClock.now
         var body: [UInt8] = []
         for try await chunk in response.body {
@@ -116,11 +130,14 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         try await execute(request, idleTimeout: request.idleTimeout)
     }
 
-    private func execute(_ request: HTTPRequest, idleTimeout: Duration?) async throws -> HTTPStream {
+    private func execute(
+        _ request: HTTPRequest, body: HTTPClientRequest.Body? = nil, idleTimeout: Duration?
+    ) async throws -> HTTPStream {
         let connections = request.isBulk ? bulkConnections : connections
         return try await mappingErrors(of: request) {
-            let response = try await connections.client.execute(
-                clientRequest(for: request), timeout: TimeAmount(request.timeout))
+            var outgoing = try clientRequest(for: request)
+            outgoing.body = body ?? outgoing.body
+            let response = try await connections.client.execute(outgoing, timeout: TimeAmount(request.timeout))
             let chunks = ChunkReader(
                 body: response.body, url: request.url, idleTimeout: idleTimeout.map { TimeAmount($0) },
                 over: connections)
@@ -187,6 +204,19 @@ extension ClientIdentity {
         } catch {
             throw StatusError(.invalid, "the certificate and the private key do not belong together: \(error)")
         }
+    }
+}
+
+/// Unlike an `AsyncThrowingStream`, this does not end as if it were complete when its reader is cancelled.
+private struct RequestChunks: AsyncSequence, AsyncIteratorProtocol, Sendable {
+    let produce: @Sendable () async throws -> [UInt8]?
+
+    func makeAsyncIterator() -> Self { self }
+
+    func next() async throws -> ByteBuffer? {
+        let chunk = try await produce()
+        try Task.checkCancellation()
+        return chunk.map { ByteBuffer(bytes: $0) }
     }
 }
 

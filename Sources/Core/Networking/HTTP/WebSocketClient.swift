@@ -19,25 +19,26 @@ public enum WebSocketClient {
     ///   - server: An IP address that the server's certificate names, and a port.
     ///   - target: The path and the query, percent-encoded.
     /// - Throws: `serviceUnavailable` if the server does not switch to WebSocket.
-    public static func connect(
+    public static func connect<Value: Sendable>(
         to server: SocketEndpoint, target: String, subprotocol: String, identity: ClientIdentity,
-        _ body: @escaping @Sendable (ByteConnection) async throws -> Void
-    ) async throws {
+        _ body: @escaping @Sendable (ByteConnection) async throws -> Value
+    ) async throws -> Value {
         let headers = HTTPHeaders([("Host", "\(server)"), ("Sec-WebSocket-Protocol", subprotocol)])
         let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: target, headers: headers)
         let socket = try await upgrade(server, head, NIOSSLContext(configuration: TLSHTTPClient.tls(identity)))
-        try await socket.executeThenClose { inbound, _ in
+        return try await socket.executeThenClose { inbound, _ in
             let messages = BytePipe()
             let connection = ByteConnection(received: messages.stream) { bytes in
                 (try? await send(.binary, ByteBuffer(bytes: bytes), over: socket.channel)) != nil
             }
-            try await runTogether([
+            return try await firstResult(of: [
                 { try await body(connection) },
                 {
                     // A connection that breaks ends like one that is closed.
                     try? await receive(inbound, into: messages, over: socket.channel)
                     messages.close()
                     await Signal().wait()
+                    throw CancellationError()
                 },
             ])
         }

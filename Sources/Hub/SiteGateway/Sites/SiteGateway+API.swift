@@ -26,7 +26,9 @@ extension SiteGateway {
             return .document(.init(body: known.body))
         }
         do {
-            let headers = [("accept", "application/json"), ("content-type", request.contentType)].filter { $1 != "" }
+            // Some subresources of KubeVirt produce no type at all, and refuse a request that asks only for JSON.
+            let headers = [("accept", "application/json, */*"), ("content-type", request.contentType)]
+                .filter { $1 != "" }
             let response = try await send(request.method, target, headers: headers, body: request.body, to: site)
             if isCached, response.status == 200 {
                 cache.store(.init(body: response.body, time: time.now), for: target, of: site)

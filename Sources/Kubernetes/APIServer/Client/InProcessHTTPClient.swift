@@ -35,7 +35,16 @@ public struct InProcessHTTPClient: HTTPClient {
     }
 
     public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
-        let response = await handler.handle(try apiRequest(request))
+        try await send(request, streaming: nil, limit: limit)
+    }
+
+    /// Sends a request whose body the handler reads itself, as the ``APIRequest/streamedBody``.
+    public func send(
+        _ request: HTTPRequest, streaming body: APIRequest.StreamedBody?, limit: Int
+    ) async throws -> HTTPResponse {
+        var streamed = try apiRequest(request)
+        streamed.streamedBody = body
+        let response = await handler.handle(streamed)
         var result = Self.head(of: response)
         guard request.method != "HEAD" else { return result }
         try await Self.read(response) { chunk in
