@@ -234,6 +234,7 @@ let package = Package(
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
             settings: optimised),
+        module("Cluster/VirtualMachines", ["CorbelAPI", "APIMachinery"]),
         module("Cluster/VolumeBackups", ["CorbelAPI", "APIMachinery", "ClusterControllers"]),
         module(
             "Cluster/Provisioning",
@@ -372,7 +373,8 @@ let package = Package(
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "WebUI", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
                 "Workers", "ClusterControllers", "HubSync", "Operations", "Planning", "Profiles", "Reports",
-                "Revisions", "CloudConfig", "Accounts", "Administration", "Audit", "Diagnostics", "HostRegistration",
+                "Revisions", "VirtualMachines", "CloudConfig", "Accounts", "Administration", "Audit", "Diagnostics",
+                "HostRegistration",
             ],
             resources: [
                 .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
@@ -589,6 +591,7 @@ let package = Package(
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
                 "HubSync", "Revisions", "ControllerTestSupport", "Disruption",
             ]),
+        tests("Modules/Cluster/VirtualMachinesTests", ["CorbelAPI", "VirtualMachines"]),
         tests("Modules/Cluster/VolumeBackupsTests", ["CorbelAPI", "VolumeBackups"]),
         tests("Modules/Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
         tests(

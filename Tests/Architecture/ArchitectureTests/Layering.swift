@@ -79,7 +79,7 @@ extension Layering {
 
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Alerts"), pure("FleetRollouts"), pure("Profiles"),
-            pure("ObjectChecks"), pure("Reports"), pure("Revisions"), pure("VolumeBackups"),
+            pure("ObjectChecks"), pure("Reports"), pure("Revisions"), pure("VirtualMachines"), pure("VolumeBackups"),
             shell("Operations"), shell("Planning"), shell("Providers"), shell("Provisioning"),
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),

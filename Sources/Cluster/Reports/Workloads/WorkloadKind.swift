@@ -12,8 +12,14 @@ public struct WorkloadKind: Sendable, Hashable {
     public static let volumeRestore = WorkloadKind(VolumeRestore.definition)
     public static let virtualMachine = WorkloadKind("kubevirt.io", "VirtualMachine", "virtualmachines")
     public static let machineInstance = WorkloadKind("kubevirt.io", "VirtualMachineInstance", "virtualmachineinstances")
-    public static let migration = WorkloadKind(
-        "kubevirt.io", "VirtualMachineInstanceMigration", "virtualmachineinstancemigrations")
+    public static let kubeVirt = WorkloadKind("kubevirt.io", "KubeVirt", "kubevirts")
+    public static let dataVolume = WorkloadKind("cdi.kubevirt.io", "DataVolume", "datavolumes", version: "v1beta1")
+    public static let storageProfile = WorkloadKind(
+        "cdi.kubevirt.io", "StorageProfile", "storageprofiles", version: "v1beta1")
+    public static let storageClass = WorkloadKind("storage.k8s.io", "StorageClass", "storageclasses")
+    public static let networkAttachment = WorkloadKind(
+        "k8s.cni.cncf.io", "NetworkAttachmentDefinition", "network-attachment-definitions")
+    public static let job = WorkloadKind("batch", "Job", "jobs")
 
     /// The kinds whose pods are replaced when their template changes.
     public static let restartable = [
@@ -24,8 +30,8 @@ public struct WorkloadKind: Sendable, Hashable {
     /// The kinds of a ``WorkloadTree``, in the order in which it shows them.
     public static let inTrees =
         restartable + [
-            WorkloadKind("apps", "ReplicaSet", "replicasets"), WorkloadKind("batch", "CronJob", "cronjobs"),
-            WorkloadKind("batch", "Job", "jobs"), pod, claim,
+            WorkloadKind("apps", "ReplicaSet", "replicasets"), WorkloadKind("batch", "CronJob", "cronjobs"), job,
+            pod, claim,
         ]
 
     public let groupKind: GroupKind

@@ -29,6 +29,7 @@ public struct WorkloadState: Sendable, Hashable {
                 object.spec["schedule"]?.stringValue ?? "")
         case "PersistentVolumeClaim":
             self.init(phase == "Bound" ? .healthy : phase == "Lost" ? .failing : .pending, phase)
+        case "DataVolume": self = Self.state(ofDataVolume: object, phase: phase)
         case "VirtualMachine": self = Self.state(ofMachine: object)
         default: self = Self.replicas(of: object, status["readyReplicas"], of: object.spec["replicas"])
         }
@@ -82,6 +83,18 @@ public struct WorkloadState: Sendable, Hashable {
         let failure = object.condition(ConditionType("ReplicaFailure"))?.message ?? ""
         let level: Level = wanted == 0 ? .idle : ready >= wanted ? .healthy : ready == 0 ? .failing : .pending
         return WorkloadState(level, "\(ready) of \(wanted) ready", failure)
+    }
+
+    /// See `DataVolumePhase` in CDI's API. CDI retries a failed import forever, and stays in its phase meanwhile.
+    private static func state(ofDataVolume volume: Unstructured, phase: String) -> WorkloadState {
+        guard phase != "Succeeded" else { return WorkloadState(.healthy, "Ready") }
+        let pod = volume.condition(ConditionType("Running"))
+        if let pod, pod.status == .isFalse, !pod.message.isEmpty, volume.status["restartCount"]?.intValue ?? 0 > 0 {
+            return WorkloadState(.failing, phase, pod.message)
+        }
+        let progress = volume.status["progress"]?.stringValue.flatMap { $0.hasSuffix("%") ? $0 : nil }
+        let claim = volume.condition(ConditionType("Bound")).flatMap { $0.status == .isTrue ? nil : $0.message }
+        return WorkloadState(phase == "Failed" ? .failing : .pending, phase, progress ?? claim ?? "")
     }
 
     /// See `VirtualMachinePrintableStatus` in KubeVirt's API.

@@ -1,3 +1,4 @@
+import APIServer
 import CorbelAPI
 import Effects
 import HTML

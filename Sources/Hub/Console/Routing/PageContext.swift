@@ -15,7 +15,7 @@ struct PageContext: Sendable {
     let request: APIRequest
     let services: ConsoleServices
     /// Sends requests to ``baseURL`` as the user, within the process. They are authorized and audited like any other.
-    let http: any HTTPClient
+    let http: InProcessHTTPClient
     /// The API, over ``http``.
     let client: any ResourceClient
     let now: Timestamp

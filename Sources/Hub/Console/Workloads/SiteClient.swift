@@ -1,4 +1,5 @@
 import APIMachinery
+import APIServer
 import CorbelAPI
 import Effects
 import HTML
@@ -27,11 +28,13 @@ final class SiteClient: Sendable {
     }
 
     private let base: String
-    private let http: any HTTPClient
+    private let cluster: ObjectKey
+    private let http: InProcessHTTPClient
     private let reading = Mutex(Reading())
 
     init(of cluster: EdgeCluster, _ context: PageContext) {
         base = PageContext.baseURL + GatewayPath.api(of: cluster.key)
+        self.cluster = cluster.key
         http = context.http
     }
 
@@ -62,6 +65,34 @@ final class SiteClient: Sendable {
             (item["apiVersion"], item["kind"]) = (.string(kind.apiVersion), .string(kind.groupKind.kind))
             return Unstructured(json: item)
         }
+    }
+
+    /// Like ``list(_:in:_:)``, but returns `nil` if the site does not serve the kind.
+    func listIfServed(
+        _ kind: WorkloadKind, in namespace: String = "", _ query: [(name: String, value: String)] = []
+    ) async throws -> [Unstructured]? {
+        do {
+            return try await list(kind, in: namespace, query)
+        } catch let error as StatusError where error.reason == .notFound {
+            return nil
+        }
+    }
+
+    /// Returns an object for a page; `nil` if there is none.
+    func find(_ kind: WorkloadKind, in namespace: String, name: String) async throws -> Unstructured? {
+        try await listIfServed(kind, in: namespace, [("fieldSelector", "metadata.name=\(name)")])?.first
+    }
+
+    /// Returns an object that is neither shortened nor from the hub's cache, to change it.
+    func current(_ kind: WorkloadKind, in namespace: String, name: String) async throws -> Unstructured {
+        try object(in: await send(HTTPRequest("GET", base + kind.path(in: namespace, name: name))))
+    }
+
+    private func object(in response: HTTPResponse) throws -> Unstructured {
+        guard let json = try? JSONValue(parsing: response.body, limits: JSONLimits(depth: 64, bytes: 3 << 20)) else {
+            throw StatusError(.internalError, "the site's object is too large, or is not valid JSON")
+        }
+        return Unstructured(json: json)
     }
 
     /// Cuts all lists, maps and texts of a response, so that no page has to bound what it renders of them.
@@ -107,14 +138,39 @@ final class SiteClient: Sendable {
     }
 
     /// - Parameter body: A merge patch for `PATCH`.
-    func write(_ method: String, _ path: String, _ body: JSONValue = [:]) async throws {
+    @discardableResult
+    func write(_ method: String, _ path: String, _ body: JSONValue = [:]) async throws -> HTTPResponse {
         let type = HTTPRequest.Header(
             "Content-Type", method == "PATCH" ? "application/merge-patch+json" : "application/json")
-        _ = try await send(HTTPRequest(method, base + path, headers: [type], body: body.encoded))
+        return try await send(HTTPRequest(method, base + path, headers: [type], body: body.encoded))
     }
 
-    private func send(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let response = try await http.send(request, limit: 16 << 20)
+    /// Creates an object whose kind has a regular plural, and returns it as the site has stored it.
+    @discardableResult
+    func create<Object: Resource>(_ new: Object) async throws -> Object {
+        let group = new.groupKind.group.isEmpty ? "api" : "apis"
+        let path = "/\(group)/\(new.apiVersion)/namespaces/\(PercentEncoding.encode(new.namespace))/"
+        return Object(json: try object(in: await write("POST", path + new.kind.lowercased() + "s", new.json)).json)
+    }
+
+    /// Deletes an object and what it owns, unless another object has taken its name.
+    func delete(_ object: some Resource, of kind: WorkloadKind) async throws {
+        let options: JSONValue = ["propagationPolicy": "Background", "preconditions": ["uid": .string(object.uid)]]
+        try await write("DELETE", kind.path(in: object.namespace, name: object.name), options)
+    }
+
+    /// Sends a file to a DataVolume that waits for one.
+    func upload(_ file: Upload, to dataVolume: ObjectKey) async throws {
+        let url = PageContext.baseURL + GatewayPath.upload(to: dataVolume, in: cluster)
+        _ = try await send(HTTPRequest("POST", url), streaming: file.next)
+    }
+
+    private func send(
+        _ request: HTTPRequest, streaming body: APIRequest.StreamedBody? = nil
+    ) async throws
+        -> HTTPResponse
+    {
+        let response = try await http.send(request, streaming: body, limit: 16 << 20)
         guard response.status >= 300 else { return response }
         // Nothing else of a site's error is believed: it could ask the user to sign in again, for example.
         let message = (try? JSONValue(parsing: response.body.prefix(64 << 10)))?["message"]?.stringValue?.prefix(1000)
