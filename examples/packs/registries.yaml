@@ -50,6 +50,13 @@ spec:
 ---
 apiVersion: corbel.dev/v1alpha1
 kind: PackRegistry
+metadata: {name: portworx}
+spec:
+  url: https://raw.githubusercontent.com/portworx/helm/master/stable
+  repositories: [portworx]
+---
+apiVersion: corbel.dev/v1alpha1
+kind: PackRegistry
 metadata: {name: prometheus-community}
 spec:
   url: https://prometheus-community.github.io/helm-charts

@@ -92,7 +92,7 @@ spec:
             kubeEtcd: {enabled: false}
             kubeProxy: {enabled: false}
     # KubeVirt stands for Palette's Virtual Machine Orchestrator (VMO), which is proprietary and built on it.
-    # ../push-packs makes this pack and the next.
+    # `corbel init` and ../push-manifests make this pack and the next two.
     - name: kubevirt
       type: addon
       installPriority: 30
@@ -136,7 +136,7 @@ spec:
     - name: multus
       type: addon
       installPriority: 30
-      pack: {name: multus, version: 4.2.2}
+      pack: {name: multus, version: 4.2.3}
     # KubeVirt's Containerized Data Importer, which fills the disks of virtual machines.
     - name: cdi
       type: addon

@@ -1,57 +1,28 @@
-# Forklift stands for Palette's VM Migration Assistant, which is proprietary and built on it. It needs KubeVirt, CDI and
-# Multus from core-add-ons, and cert-manager. The project publishes it only for the Operator Lifecycle Manager (OLM),
-# which downloads it at the site: Corbel neither plans nor bundles what OLM installs.
+# Lets the console import guests of VMware with virt-v2v, as Palette's VM Migration Assistant does. It needs KubeVirt and
+# CDI from core-add-ons. Nothing runs between imports.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:
   name: vm-migration
 spec:
-  description: Forklift, which migrates virtual machines from other platforms.
+  description: virt-v2v, which imports virtual machines from VMware.
   type: add-on
   version: 1.0.0
   layers:
-    - name: cert-manager
+    - name: virt-v2v
       type: addon
       installPriority: 40
-      pack: {name: cert-manager, version: v1.20.2, registry: jetstack}
-      values: |
-        charts:
-          cert-manager:
-            crds: {enabled: true}
-    # ../push-packs makes this pack and the next.
-    - name: olm
-      type: addon
-      installPriority: 40
-      pack: {name: olm, version: 0.38.0}
-    - name: forklift
-      type: addon
-      installPriority: 50
-      pack: {name: forklift-crds, version: 2.10.4}
       values: |
         pack:
-          namespace: konveyor-forklift
+          namespace: vm-migration
+          content:
+            images:
+              # ../virt-v2v/add-image builds this image, and stores it in the hub.
+              - image: corbel.dev/virt-v2v:1.0.0
       manifests:
-        - name: operator
+        - name: settings
           content: |
-            apiVersion: operators.coreos.com/v1alpha1
-            kind: CatalogSource
-            metadata: {name: forklift}
-            spec: {sourceType: grpc, image: 'quay.io/kubev2v/forklift-operator-index:release-2.10'}
-            ---
-            apiVersion: operators.coreos.com/v1
-            kind: OperatorGroup
-            metadata: {name: forklift}
-            spec: {targetNamespaces: [konveyor-forklift]}
-            ---
-            apiVersion: operators.coreos.com/v1alpha1
-            kind: Subscription
-            metadata: {name: forklift-operator}
-            spec: {name: forklift-operator, channel: development, source: forklift, sourceNamespace: konveyor-forklift}
-        - name: controller
-          content: |
-            apiVersion: forklift.konveyor.io/v1beta1
-            kind: ForkliftController
-            metadata: {name: forklift-controller}
-            spec:
-              # The user interface is a plugin of OpenShift's console.
-              feature_ui_plugin: "false"
+            apiVersion: v1
+            kind: ConfigMap
+            metadata: {name: virt-v2v}
+            data: {image: 'corbel.dev/virt-v2v:1.0.0'}

@@ -55,7 +55,7 @@ def prepare(cluster: dict, directory: Path, project: Project):
     packs = [item for item in read("packs/*.yaml") + read("../Tests/Support/edge-k8s.yaml") if item["kind"] == "Pack"]
     hosts = [manifest("EdgeHost", name, {}) for name in cluster["spec"]["pools"][0]["hosts"]]
     for layer in (layer for profile in profiles for layer in profile["spec"]["layers"]):
-        if layer["type"] not in ("os", "k8s"):
+        if layer["type"] not in ("os", "k8s") and "pack" in layer:
             push(layer["pack"], directory, project)
     # The file has no header, so the hub knows it as Kubernetes only by its digest.
     content, name = b"hsqs, the magic number of an image", "corbel/edge-k8s:1.33.6"

@@ -24,7 +24,8 @@ struct ExampleTests {
         }
         let kubernetes = try String(contentsOfFile: packageDirectory + "/Tests/Support/edge-k8s.yaml", encoding: .utf8)
         let sources = try objects(in: "packs") + [Unstructured(json: try JSONValue(yaml: kubernetes))]
-        let script = try String(contentsOfFile: root + "push-packs", encoding: .utf8)
+        let script = try ["push-manifests", "push-packs"].map { try String(contentsOfFile: root + $0, encoding: .utf8) }
+            .joined()
         profiles = try objects(in: "profiles").map { ClusterProfile($0) }
         let external = profiles.flatMap(\.layers).compactMap(\.pack).filter { reference in
             guard let registry = reference.registry else {
@@ -82,8 +83,8 @@ struct ExampleTests {
         #expect(
             revision.layers.map { "\($0.pack ?? $0.name) \($0.packVersion ?? "built in")" } == [
                 "edge-native-byoi 2.1.0", "edge-k8s 1.33.6", "cilium 1.18.4", "portworx 8.0.0", "metallb 0.15.2",
-                "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "multus 4.2.2", "cdi 1.64.0",
-                "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4", "metrics-server built in",
+                "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "multus 4.2.3", "cdi 1.64.0",
+                "virt-v2v built in", "metrics-server built in",
             ])
         #expect(revision.osImage == "corbel/system:1.0.0@\(Self.digest)")
         #expect(revision.kubernetesImage == "corbel/edge-k8s:1.33.6@\(Self.digest)")
