@@ -4,23 +4,15 @@ RECIPES names others, such as ubuntu-24.04, whose base images come from their re
 
 import json
 import os
-from pathlib import Path
 
 import pytest
 
 from corbel_dev.lab import roots, systems
-from corbel_dev.lab.cache import CACHE
 from corbel_dev.lab.shell import CORBEL, PROJECT, run
 
 from .machine import create_disk
 
 SUITES = {"debian-12": "bookworm", "debian-13": "trixie"}
-SOURCES = """Types: deb
-URIs: http://deb.debian.org/debian
-Suites: {suite}
-Components: main
-Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
-"""
 CONTAINERFILE = """FROM localhost/corbel/{recipe}
 RUN apt-get update && apt-get install --yes --no-install-recommends hello
 COPY till.c /usr/src/till/
@@ -62,7 +54,7 @@ def test_added_package_and_module(site, recipe):
         "--no-push",
         "--out",
         image,
-        *(["--build-arg", f"BASE={base_image(SUITES[recipe], work)}"] if recipe in SUITES else []),
+        *(["--build-arg", f"BASE={roots.base_image(SUITES[recipe], work)}"] if recipe in SUITES else []),
         env=os.environ
         | {"CONTAINERS_STORAGE_CONF": str(work / "storage.conf"), "CORBEL_PACKAGING": str(PROJECT / "packaging")},
     )
@@ -88,21 +80,3 @@ def test_added_package_and_module(site, recipe):
         machine.disks = [create_disk(machine.directory / "disk.qcow2", 12 << 30, disk)]
         machine.power_on()
         machine.wait_for_text("the module till is loaded")
-
-
-def base_image(suite: str, directory: Path) -> str:
-    """Returns the name of an archive, in place of Debian's official image."""
-    minimal = roots.cached_root(
-        CACHE / "debian-roots",
-        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in roots.EXCLUDED], suite],
-    )
-    tree, image = directory / "tree", f"{directory}/layout:base"
-    run("cp", "--archive", minimal, tree)
-    (tree / "etc/apt/sources.list").unlink(missing_ok=True)
-    (tree / "etc/apt/sources.list.d/debian.sources").write_text(SOURCES.format(suite=suite))
-    run("umoci", "init", "--layout", directory / "layout")
-    run("umoci", "new", "--image", image)
-    run("umoci", "insert", "--image", image, tree, "/")
-    archive = f"docker-archive:{directory}/base.tar"
-    run("skopeo", "copy", "--quiet", f"oci:{image}", f"{archive}:localhost/base:1")
-    return archive

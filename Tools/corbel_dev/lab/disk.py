@@ -36,7 +36,7 @@ class Disk:
         self._variables = directory / "boot/corbel"
         self._grub = directory / "grub"
 
-    def create(self, system: System, files: dict[str, str]):
+    def create(self, system: System, files: dict[str, str], data_size: int = DATA_SIZE):
         """Puts `system` into slot A, and `files`, by their paths, into the data partition."""
         for name in ["root", "slots", "boot/corbel", "grub"]:
             (self.directory / name).mkdir(parents=True)
@@ -50,7 +50,7 @@ class Disk:
             system.image.stat().st_size,
         )
         self._create_slots(system)
-        self._create_data(files)
+        self._create_data(files, data_size)
         self._create_boot_loader()
 
     def choose_slot(self) -> str:

@@ -78,6 +78,7 @@ class Lab:
         user_data: dict | None = None,
         trusted_key: Path | None = None,
         settings: dict[str, str] | None = None,
+        data_size: int = DATA_SIZE,
     ) -> Host:
         """Switches on a new host, by default with the first OS image and a new token. It registers by itself.
 
@@ -91,7 +92,7 @@ class Lab:
         files |= {f"machine/{path}": text for path, text in (settings or {}).items()}
         files["machine/etc/hostname"] = field(user_data or {}, "corbel", "name", default=host.name) + "\n"
         files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
-        host.disk.create(system or systems.system(FIRST_VERSION), files)
+        host.disk.create(system or systems.system(FIRST_VERSION), files, data_size)
         host.power_on()
         return host
 

@@ -29,6 +29,12 @@ TEST_RECIPES = {
 }
 # Documentation that nobody reads on a host.
 EXCLUDED = ["/usr/share/doc/*", "/usr/share/man/*", "/usr/share/locale/*", "/usr/share/info/*"]
+APT_SOURCES = """Types: deb
+URIs: http://deb.debian.org/debian
+Suites: {suite}
+Components: main
+Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
+"""
 
 
 def root(recipe: str) -> Path:
@@ -78,6 +84,24 @@ def cached_root(cache: Path, command: list[str]) -> Path:
             run("unshare", "--mount", *command, partial, pass_fds=[lock.fileno()], umask=0o022)
             partial.rename(entry)
     return entry
+
+
+def base_image(suite: str, directory: Path) -> str:
+    """Returns the name of an archive, which it writes into `directory`, in place of Debian's official image."""
+    minimal = cached_root(
+        CACHE / "debian-roots",
+        ["mmdebstrap", "--variant=minbase", *[f"--dpkgopt=path-exclude={path}" for path in EXCLUDED], suite],
+    )
+    tree, image = directory / "tree", f"{directory}/layout:base"
+    run("cp", "--archive", minimal, tree)
+    (tree / "etc/apt/sources.list").unlink(missing_ok=True)
+    (tree / "etc/apt/sources.list.d/debian.sources").write_text(APT_SOURCES.format(suite=suite))
+    run("umoci", "init", "--layout", directory / "layout")
+    run("umoci", "new", "--image", image)
+    run("umoci", "insert", "--image", image, tree, "/")
+    archive = f"docker-archive:{directory}/base.tar"
+    run("skopeo", "copy", "--quiet", f"oci:{image}", f"{archive}:localhost/base:1")
+    return archive
 
 
 if __name__ == "__main__":

@@ -1,160 +1,151 @@
-"""KubeVirt runs a virtual machine that the console creates, and moves it live while every host takes an OS upgrade.
+"""The console creates guests of KubeVirt from uploads. One keeps writing to its disk while every host is upgraded.
 
-QEMU emulates the guest's processor. The screenshots are in .build/screenshots/virtual-machines."""
+QEMU emulates the guests' processors. The screenshots are in .build/screenshots/virtual-machines."""
 
-import copy
-import json
+import itertools
+import threading
 import time
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, PROFILE, control_plane, resource
+from corbel_dev.lab.shell import LabError
 from corbel_dev.lab.traffic import fetch
 
-from .. import guest
-from ..reference import bundle, profiles
-from ..scenario import NEXT_SYSTEM, PROVISIONING, SOON, Scenario
-from .local_ui import browser
+from ..kubevirt import guest, site
+from ..scenario import NEXT_SYSTEM, SOON, Scenario
 
 ON_REQUEST = True
 SYSTEMS = [NEXT_SYSTEM]
-VERSION = "1.0.1"
-LIST = f"/clusters/default/{CLUSTER}/workloads/virtual-machines"
-COMPONENTS = ["api", "controller", "handler", "launcher"]
-PORT = 30081
-SERVICE = {
-    "apiVersion": "v1",
-    "kind": "Service",
-    "metadata": {"name": "erp", "namespace": "default"},
-    "spec": {"type": "NodePort", "selector": {"vm.kubevirt.io/name": "erp"}, "ports": [{"port": 80, "nodePort": PORT}]},
-}
-
-
-def blocker() -> str:
-    has_pack = bundle.CONTENT and any(bundle.CONTENT.glob("packs/kubevirt-*.yaml"))
-    return "" if has_pack else "needs `CONTENT=DIR` with KubeVirt"
+ERP, TILL = guest.ADDRESSES["BIOS"], guest.ADDRESSES["UEFI"]
+blocker = site.blocker
 
 
 def prepare(directory: Path):
-    guest.layout()
+    site.prepare()
 
 
 def run(test: Scenario):
-    hosts = create_cluster(test)
-    with browser(test) as page:
-        page.url = f"https://127.0.0.1:{test.lab.hub.port}"
-        page.open("/setup")
-        page.set_up(test.lab.hub.log.read_text())
-        boot = create_machine(test, page)
+    hosts = site.create(test, 3)
+    with site.console(test, is_first=True) as page:
+        install(test, page)
+        delete(test, page)
+        boot = create_from_disk(test, page)
         show_screen(test, page)
         migrate(test, page, boot)
-    upgrade(test, hosts, boot)
-    with browser(test) as page:
-        page.url = f"https://127.0.0.1:{test.lab.hub.port}"
-        page.sign_in("admin")
+    with writing() as acknowledged:
+        upgrade(test, hosts, boot)
+    with site.console(test) as page:
         restart(test, page, boot)
-        create_with_disk(test, page)
-
-
-def kubevirt_layer() -> dict:
-    """Returns the layer of the example, for hosts without KVM."""
-    example = profiles.read(profiles.EXAMPLES / "profiles/core-add-ons.yaml")[0]["spec"]
-    layer = copy.deepcopy(next(layer for layer in example["layers"] if layer["name"] == "kubevirt"))
-    # The example also requires the modules of KVM, and lists images of features that the scenario does not use.
-    images = [f"quay.io/kubevirt/virt-{name}:v{layer['pack']['version']}" for name in COMPONENTS] + [guest.IMAGE]
-    layer["values"] = json.dumps({"pack": {"content": {"images": [{"image": image} for image in images]}}})
-    manifest = layer["manifests"][0]
-    manifest["content"] = manifest["content"].replace(
-        "  configuration:\n", "  configuration:\n    developerConfiguration: {useEmulation: true}\n"
-    )
-    return layer
-
-
-def create_cluster(test: Scenario):
-    hub, layer = test.lab.hub, kubevirt_layer()
-    version = layer["pack"]["version"]
-    hub.corbel(
-        "pack", "push", bundle.content(f"packs/kubevirt-{version}.yaml"), "--name=kubevirt", f"--pack-version={version}"
-    )
-    bundle.push_images(hub)
-    hub.corbel("image", "push", guest.layout(), guest.IMAGE)
-    profile = hub.api.get(f"{CORBEL_API}/clusterprofiles/{PROFILE}-{FIRST_VERSION}")["spec"]
-    layers = [item for item in profile["layers"] if item["name"] != "monitoring"] + [layer]
-    hub.apply(resource("ClusterProfile", f"{PROFILE}-{VERSION}", profile | {"version": VERSION, "layers": layers}))
-    hosts = test.start_hosts(3)
-    test.create_cluster([control_plane(hosts)], profiles=[{"name": PROFILE, "version": VERSION}])
-    phase = ["get", "kubevirt", "kubevirt", "-n", "kubevirt", "-o", "jsonpath={.status.phase}"]
-    test.expect(
-        "KubeVirt is deployed", lambda: ((seen := test.lab.site.kubectl(*phase)) == "Deployed", seen), PROVISIONING
-    )
-    return hosts
+    check_disk(test, acknowledged)
 
 
 def instance(test: Scenario) -> dict:
     return test.lab.site.get("/apis/kubevirt.io/v1/namespaces/default/virtualmachineinstances/erp")
 
 
-def expect_boot(test: Scenario, what: str, is_expected=bool) -> str:
-    """Waits until the guest responds with the expected ID of its boot, and returns that ID."""
+def expect_boot(test: Scenario, what: str, is_expected=bool, address: str = ERP) -> str:
+    """Waits until a guest responds in the site's network with the expected ID of its boot, and returns that ID."""
     seen = []
 
     def responds():
-        seen.append(fetch(test.lab.hosts["host-1"].address, PORT).strip())
+        seen.append(fetch(address, 80).strip())
         return is_expected(seen[-1]), seen[-1]
 
     test.expect(what, responds, 2 * SOON)
     return seen[-1]
 
 
-def create_machine(test: Scenario, page) -> str:
-    page.open(LIST)
+def install(test: Scenario, page):
+    page.open(site.LIST)
     page.click("Create")
-    page.fill(
-        {
-            "Name": "erp",
-            "Image": guest.IMAGE,
-            "Memory in GiB": "1",
-            "Disk in GiB": "",
-            "SSH public key": "ssh-ed25519 AAAA ada",
-        }
+    page.fill({"Name": "till", "Memory in MiB": "256", "Firmware": "UEFI", "An installer's ISO": True})
+    page.submit({"Storage class": site.LOCAL, "Disk in GiB": "1", "Space for the ISO in GiB": "1"}, "Create")
+    site.upload(page, "Disk image or ISO", guest.files() / "guest.iso")
+    page.see("Cannot migrate", seconds=2 * SOON)
+    page.click("Edit")
+    page.fill({"Memory in MiB": "320", "New interface": site.NETWORK, "New disk in GiB": "1"})
+    page.inspect("machine-edit")
+    page.click("Save")
+    page.see("take effect at the next start", seconds=SOON)
+    page.click("Restart", "Restart")
+    expect_boot(test, "UEFI boots an uploaded ISO, with the interface that an edit has added", address=TILL)
+    page.see("disk-2")
+    page.inspect("machine-installer")
+
+
+def delete(test: Scenario, page):
+    page.click("Delete")
+    page.see("is deleted, with all its data")
+    page.inspect("machine-delete")
+    page.submit({"Type till to confirm": "till"}, "Delete")
+    test.expect(
+        "its deletion removes its disks",
+        lambda: (not (seen := test.lab.site.kubectl("get", "vm,pvc", "-o", "name")), seen),
     )
+
+
+def create_from_disk(test: Scenario, page) -> str:
+    page.open(site.LIST)
+    page.click("Create")
+    page.fill({"Name": "erp", "Memory in MiB": "256", "Storage class": site.SHARED, "Disk in GiB": "1"})
+    page.fill({"Second interface": site.NETWORK, "SSH public key": "ssh-ed25519 AAAA ada"})
     page.inspect("machine-new")
     page.click("Create")
-    test.lab.site.kubectl("create", "-f", "-", input=json.dumps(SERVICE))
-    boot = expect_boot(test, "the virtual machine boots, and serves requests")
-    page.see(f"Running {instance(test)['status']['nodeName']}", within="Virtual machines")
+    site.upload(page, "Disk image or ISO", guest.files() / "guest.qcow2")
+    boot = expect_boot(test, "BIOS boots an uploaded disk, and the guest serves the site's network")
+    page.see(instance(test)["status"]["nodeName"], within="Machine")
+    page.inspect("machine")
+    page.open(site.LIST)
+    page.see("Running", within="Virtual machines")
     page.inspect("machines")
     return boot
 
 
 def show_screen(test: Scenario, page):
-    page.click("Screen")
+    page.click("erp", "Screen")
     page.press("Connect")
-    page.wait(
-        "the guest's screen is drawn",
-        lambda: (
-            guest.GREEN
-            == page.script("""
+    pixel = """
         const canvas = document.querySelector(".stream canvas")
-        return canvas?.width && canvas.getContext("2d").getImageData(300, 200, 1, 1).data.slice(0, 3).join()""")
-        ),
-    )
+        return canvas?.width && canvas.getContext("2d").getImageData(300, 200, 1, 1).data.slice(0, 3).join()"""
+    page.wait("the guest's screen is drawn", lambda: page.script(pixel) == guest.GREEN)
     page.inspect("machine-screen")
     test.check("the console shows its screen", True)
 
 
 def migrate(test: Scenario, page, boot: str):
     before = instance(test)["status"]["nodeName"]
-    page.open(LIST)
+    page.open(f"{site.LIST}/default/erp")
     page.click("Migrate", "Migrate")
     test.expect(
         "the console moves it to another host",
         lambda: ((now := instance(test)["status"]["nodeName"]) != before, now),
         2 * SOON,
     )
-    page.see(f"Running {instance(test)['status']['nodeName']}", within="Virtual machines")
     expect_boot(test, "the guest has not restarted", boot.__eq__)
+
+
+@contextmanager
+def writing():
+    """Has the guest write a number each second. Yields the times of those that it has synced, by number."""
+    acknowledged, stop = {}, threading.Event()
+
+    def write():
+        for number in itertools.count(1):
+            with suppress(LabError):
+                if fetch(ERP, 80, f"/cgi-bin/write?{number}") == "written":
+                    acknowledged[number] = time.monotonic()
+            if stop.wait(1):
+                return
+
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield acknowledged
+    finally:
+        stop.set()
+        thread.join()
 
 
 def upgrade(test: Scenario, hosts, boot: str):
@@ -169,24 +160,17 @@ def upgrade(test: Scenario, hosts, boot: str):
 
 
 def restart(test: Scenario, page, boot: str):
-    page.open(LIST)
+    page.open(f"{site.LIST}/default/erp")
     page.click("Stop", "Stop")
-    page.see("Stopped", within="Virtual machines", seconds=SOON)
+    page.wait("it has stopped", lambda: not test.lab.site.kubectl("get", "vmi", "-o", "name"), SOON)
     page.click("Start", "Start")
     expect_boot(test, "the console stops and starts it", boot.__ne__)
 
 
-def create_with_disk(test: Scenario, page):
-    page.open(LIST)
-    page.click("Create")
-    page.fill({"Name": "archive", "Image": guest.IMAGE})
-    page.click("Create")
-    page.see("archive", within="Virtual machines")
-    # The cluster has no CDI.
-    page.see("creating DataVolumes", within="Virtual machines")
-    page.inspect("machines-without-cdi")
-    machine = test.lab.site.get("/apis/kubevirt.io/v1/namespaces/default/virtualmachines/archive")
-    source = machine["spec"]["dataVolumeTemplates"][0]["spec"]["source"]
+def check_disk(test: Scenario, acknowledged: dict[int, float]):
+    lost = acknowledged.keys() - map(int, fetch(ERP, 80, "/cgi-bin/read").split())
+    pause = max(later - earlier for earlier, later in itertools.pairwise(acknowledged.values()))
+    test.say(f"the longest pause between {len(acknowledged)} writes was {pause:.0f} s")
     test.check(
-        "KubeVirt accepts one with a disk, which only CDI could fill", source["registry"]["pullMethod"] == "node"
+        "the disk has every write that the guest acknowledged", len(acknowledged) > 60 and not lost, sorted(lost)
     )

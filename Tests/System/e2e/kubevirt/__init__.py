@@ -1,0 +1,1 @@
+"""A site with KubeVirt, and the guests that it runs."""
