@@ -56,6 +56,11 @@ public struct BackupSchedule: Sendable {
         return old.map(\.key) + empty.map(\.key)
     }
 
+    /// The VolumeBackups that ask for a backup which would never be taken. Somebody waits for the answer.
+    public var unservedRequests: [VolumeBackup] {
+        backups.filter { $0.request != $0.handledRequest && !selected.contains($0.claim) }
+    }
+
     /// The restore to work on. One that is stuck takes turns with the others.
     public var nextRestore: VolumeRestore? {
         unfinished.filter { hasPassed(Self.shortRetry, since: $0.attemptedAt) }

@@ -73,6 +73,12 @@ public struct VolumeController: Component {
             schedule = try await site.schedule(of: cluster)
         }
         try await site.updateGate()
+        for backup in schedule.unservedRequests {
+            try await site.changeStatus(of: backup) {
+                $0.handledRequest = backup.request
+                $0.failure = "the claim has no volume, or spec.backup.volumes of the EdgeCluster does not select it"
+            }
+        }
         for key in schedule.obsolete { try await site.remove(key) }
         return schedule
     }

@@ -54,6 +54,15 @@ struct BackupScheduleTests {
         #expect(schedule(policy: nil, claims: claims).report.total == 2)
     }
 
+    @Test func answersRequestForClaimThatIsNotSelected() {
+        var requested = backup("a", age: day)
+        requested.request = "now"
+        #expect(schedule([requested]).unservedRequests.isEmpty)
+        #expect(schedule([requested], claims: []).unservedRequests == [requested])
+        #expect(schedule([requested], policy: ["selector": "backup=true"]).unservedRequests == [requested])
+        #expect(schedule([backup("a", age: day)], claims: []).unservedRequests.isEmpty)
+    }
+
     @Test func takesWhatIsDue() {
         #expect(schedule([backup("a", age: day - .seconds(1))]).nextBackup == nil)
         #expect(schedule([backup("a", age: day), backup("b", age: day * 2)]).nextBackup?.claimName == "b")
