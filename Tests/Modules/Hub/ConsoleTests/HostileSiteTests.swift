@@ -17,10 +17,20 @@ struct HostileSiteTests {
         }
     }
 
-    @Test("A pod's page stays small", arguments: [(20_000, 1), (1, 2 << 20)])
-    func boundsPage(containers: Int, nameLength: Int) async throws {
-        let status: JSONValue = ["name": .string(String(repeating: "<", count: nameLength)), "ready": true]
-        let site = Site(statuses: .array(Array(repeating: status, count: containers)))
+    private struct MachineSite: RequestHandler {
+        func handle(_ request: APIRequest) async -> APIResponse {
+            let name = JSONValue.string(String(repeating: "<", count: 4000))
+            let networks = JSONValue.array(Array(repeating: ["name": "a", "pod": [:]], count: 32))
+            let machine: JSONValue = [
+                "metadata": ["namespace": "web", "name": "a"], "spec": ["template": ["spec": ["networks": networks]]],
+            ]
+            let others = [JSONValue](repeating: ["metadata": ["name": name]], count: 100)
+            let list: JSONValue = ["items": .array(request.path.hasSuffix("/virtualmachines") ? [machine] : others)]
+            return .document(.init(body: list.encoded))
+        }
+    }
+
+    private func console(of site: any RequestHandler) async throws -> TestConsole {
         let console = try await TestConsole(handlers: { _ in ["/sites/": site] })
         var cluster = EdgeCluster(namespace: "default", name: "shop")
         cluster.spec = [
@@ -29,7 +39,23 @@ struct HostileSiteTests {
         ]
         cluster.owner = .site
         try await console.put(cluster)
-        let page = await console.get("/clusters/default/shop/workloads/namespaces/web/pods/a")
+        return console
+    }
+
+    @Test("The form of a virtual machine stays small, although each interface lists all networks")
+    func boundsMachineForm() async throws {
+        let page = try await console(of: MachineSite()).get(
+            "/clusters/default/shop/workloads/virtual-machines/web/a/edit")
+        let showsForm = page.text.contains("New interface")
+        #expect(showsForm)
+        #expect(page.text.utf8.count < 1 << 19)
+    }
+
+    @Test("A pod's page stays small", arguments: [(20_000, 1), (1, 2 << 20)])
+    func boundsPage(containers: Int, nameLength: Int) async throws {
+        let status: JSONValue = ["name": .string(String(repeating: "<", count: nameLength)), "ready": true]
+        let site = Site(statuses: .array(Array(repeating: status, count: containers)))
+        let page = try await console(of: site).get("/clusters/default/shop/workloads/namespaces/web/pods/a")
         let showsContainers = page.text.contains("Restarts")
         #expect(showsContainers)
         #expect(page.text.utf8.count < 1 << 19)
