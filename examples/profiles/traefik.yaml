@@ -19,7 +19,12 @@ spec:
             # A cluster should have one default class. Set this to true if it has no ingress-nginx.
             ingressClass: {isDefaultClass: false}
             # One replica stays available while a host is updated.
-            deployment: {replicas: 2}
+            deployment:
+              replicas: 2
+              # Requests keep arriving until every node has seen that a pod is terminating.
+              lifecycle:
+                preStop:
+                  sleep: {seconds: 5}
             podDisruptionBudget: {enabled: true, maxUnavailable: 1}
             # Traefik would contact its vendor every day.
             global: {checkNewVersion: false}

@@ -1,4 +1,4 @@
-"""A client in the site's network, which knows only the two LoadBalancer addresses of shop.yaml."""
+"""A client in the site's network, which knows only the LoadBalancer addresses of Traefik and of the DNS."""
 
 import os
 import socket
@@ -16,7 +16,7 @@ from ..scenario import Scenario
 
 WEB_ADDRESS = "192.0.2.100"
 DNS_ADDRESS = "192.0.2.101"
-NAME = "shop.web.svc.cluster.local"
+NAME = "web.web.svc.cluster.local"
 # As often as the C library sends a query: UDP, unlike TCP, does not repeat a lost packet.
 DNS_ATTEMPTS = 2
 

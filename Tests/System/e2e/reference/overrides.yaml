@@ -1,8 +1,9 @@
-# Everything in which the reference site differs from the profiles `infrastructure` and `core-add-ons` of examples/.
+# Everything in which the reference site differs from the profiles `infrastructure`, `core-add-ons` and `traefik`
+# of examples/.
 
 # The layers that are left out, with the reasons. So is the profile `vm-migration`, which needs KubeVirt.
 omitted:
-  ingress-nginx: It is retired, and the client calls a LoadBalancer address directly.
+  ingress-nginx: It is retired, so the site has Traefik, as the example advises.
   kubevirt: Lab hosts have no KVM.
   multus: It serves only KubeVirt.
   cdi: It serves only KubeVirt.
@@ -34,19 +35,24 @@ values:
           capabilities:
             ciliumAgent: [CHOWN, KILL, NET_ADMIN, NET_RAW, IPC_LOCK, SYS_ADMIN, DAC_OVERRIDE, FOWNER, SETGID, SETUID]
             cleanCiliumState: [NET_ADMIN, SYS_ADMIN]
+  traefik:
+    charts:
+      traefik:
+        ingressClass: {isDefaultClass: true}
+        service:
+          annotations: {metallb.io/loadBalancerIPs: 192.0.2.100}
   prometheus-operator:
     pack:
       content:
-        # The operator's arguments name these sidecars of Prometheus, which does not run.
-        excludeImages: [quay.io/prometheus-operator/prometheus-config-reloader, quay.io/thanos/thanos]
+        # The operator's arguments name this sidecar, which the site's Prometheus does not have.
+        excludeImages: [quay.io/thanos/thanos]
     charts:
-      # Only the operator runs, which spares processor time, and CONTENT needs none of the other images.
+      # Only the operator and its Prometheus run, which spares processor time.
       kube-prometheus-stack:
         alertmanager: {enabled: false}
         grafana: {enabled: false}
         kubeStateMetrics: {enabled: false}
         nodeExporter: {enabled: false}
-        prometheus: {enabled: false}
         prometheusOperator:
           # A Job with an image of its own would make the certificate for these two.
           admissionWebhooks: {enabled: false}

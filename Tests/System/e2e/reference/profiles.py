@@ -28,7 +28,8 @@ def infrastructure(version: str) -> dict:
 
 
 def add_ons() -> list[dict]:
-    return [resource("ClusterProfile", "core-add-ons", _example("core-add-ons")), *read(FILES / "shop.yaml")]
+    examples = [resource("ClusterProfile", name, _example(name)) for name in ["core-add-ons", "traefik"]]
+    return [*examples, *read(FILES / "shop.yaml")]
 
 
 def cluster(version: str = FIRST_VERSION, **values: dict) -> dict:

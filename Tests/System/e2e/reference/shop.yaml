@@ -1,4 +1,4 @@
-# What the site's clients call: the lab's web application and the cluster's DNS, each at an address of MetalLB.
+# What the site's clients call: the lab's web application through Traefik, and the cluster's DNS.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata: {name: shop}
@@ -15,16 +15,20 @@ spec:
       manifests:
         - name: addresses
           content: |
-            apiVersion: v1
-            kind: Service
-            metadata:
-              name: shop
-              namespace: web
-              annotations: {metallb.io/loadBalancerIPs: 192.0.2.100}
+            apiVersion: networking.k8s.io/v1
+            kind: Ingress
+            metadata: {name: shop, namespace: web}
             spec:
-              type: LoadBalancer
-              selector: {app.kubernetes.io/name: web}
-              ports: [{port: 80}]
+              ingressClassName: traefik
+              rules:
+                - http:
+                    paths:
+                      - path: /
+                        pathType: Prefix
+                        backend:
+                          service:
+                            name: web
+                            port: {name: http}
             ---
             apiVersion: v1
             kind: Service

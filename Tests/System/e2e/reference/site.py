@@ -1,6 +1,7 @@
 """The steps that the scenarios of the reference site share."""
 
 import time
+from urllib.parse import quote
 
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field
@@ -12,6 +13,7 @@ from ..scenario import PROVISIONING, Scenario
 from . import bundle, clients, profiles, volumes
 
 DATA = "order 1"
+PROMETHEUS = "/api/v1/namespaces/monitoring/services/kube-prometheus-stack-prometheus:9090/proxy"
 # In place of what Portworx and the initiators of iSCSI and NVMe keep on a host.
 MARKERS = [
     "/etc/pwx/.private.json",
@@ -93,9 +95,11 @@ class Site:
         def has_metrics():
             return len(api.items("/apis/metrics.k8s.io/v1beta1/nodes")) == len(self.hosts), ""
 
-        def operator_runs():
-            deployment = api.get("/apis/apps/v1/namespaces/monitoring/deployments/kube-prometheus-stack-operator")
-            return field(deployment, "status", "readyReplicas") == 1, ""
+        def scrapes_nodes():
+            query = quote('up{job="kubelet", metrics_path="/metrics"} == 1')
+            series = field(api.get(f"{PROMETHEUS}/api/v1/query?query={query}"), "data", "result")
+            nodes = sorted(item["metric"]["node"] for item in series)
+            return nodes == sorted(checks.names(self.hosts)), nodes
 
         def responds():
             clients.resolve_name()
@@ -104,6 +108,6 @@ class Site:
 
         test.expect_green(checks.names(self.hosts), PROVISIONING)
         test.expect("metrics-server has the usage of each node", has_metrics)
-        test.expect("the Prometheus Operator is ready", operator_runs)
+        test.expect("the operator's Prometheus scrapes each kubelet", scrapes_nodes)
         volumes.expect_data(test, DATA)
-        test.expect("the web application responds to the client, and by its name to a pod", responds)
+        test.expect("the web application responds through the ingress, and by its name to a pod", responds)
