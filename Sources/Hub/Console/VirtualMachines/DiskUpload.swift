@@ -34,8 +34,15 @@ enum DiskUpload {
         }
         let hint = "The file goes through the hub to the site. Keep this page open: an interrupted upload starts again."
         return form.render(submit: "Upload", cancel: cancel, showsYAML: false, isUpload: true) {
-            HTML.card { form.file("file", label, hint: hint) }
+            HTML([failure(of: volume), HTML.card { form.file("file", label, hint: hint) }])
         }
+    }
+
+    /// CDI accepts a file before it converts it. If that fails, its pod restarts, and it waits for another file.
+    private static func failure(of volume: Unstructured?) -> HTML {
+        guard let volume, volume.status["restartCount"]?.intValue ?? 0 > 0 else { return HTML() }
+        let command = "kubectl logs --previous -n \(volume.namespace) cdi-upload-\(volume.name)"
+        return HTML.notice("For the cause, run `\(command)`.", .warning, title: "An earlier upload has failed")
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {

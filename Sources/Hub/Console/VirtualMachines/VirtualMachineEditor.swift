@@ -36,7 +36,7 @@ enum VirtualMachineEditor {
                     form.checkboxes(
                         "remove", "Remove", removable,
                         hint:
-                            "Only while the machine is stopped. A disk that was created for it is deleted, with its data."
+                            "Only while the machine is stopped. A disk created for it is deleted, with its data."
                     )
                     form.text("confirmation", "To remove a disk, type \(machine.name)")
                 }

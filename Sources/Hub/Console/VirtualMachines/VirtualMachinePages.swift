@@ -55,7 +55,7 @@ enum VirtualMachinePages {
     }
 
     private static func host(of instance: Unstructured?, _ frame: WorkloadFrame) -> HTML {
-        let note = instance?.migrationTarget.map { "Moving to \($0)" } ?? instance?.migrationObstacle
+        let note = instance?.migrationTarget.map { "Moving to \($0)" } ?? instance?.migrationBlocker
         return HTML([frame.host(instance?.status["nodeName"]?.stringValue), .detail(note ?? "")])
     }
 
@@ -104,7 +104,7 @@ enum VirtualMachinePages {
         }
         if let instance, instance.status["phase"] == "Running" {
             HTML.button("Screen", link: page.path("screen"))
-            if instance.migrationObstacle == nil, instance.migrationTarget == nil { button(.migrate) }
+            if instance.migrationBlocker == nil, instance.migrationTarget == nil { button(.migrate) }
             button(.restart)
         }
         button(page.machine.isWanted ? .stop : .start)
@@ -163,7 +163,7 @@ extension Unstructured {
         status["migrationState"].flatMap { $0["completed"] == true ? nil : $0["targetNode"]?.stringValue }
     }
 
-    fileprivate var migrationObstacle: String? {
+    fileprivate var migrationBlocker: String? {
         condition(ConditionType("LiveMigratable")).flatMap {
             $0.status == .isFalse
                 ? "Cannot migrate: \($0.message.trimmingPrefix("cannot migrate VMI: ").prefix(300))" : nil

@@ -84,7 +84,7 @@ struct VirtualMachineTests {
         let before = machine
         machine.addDisk(from: .upload, gibibytes: 8, on: Self.local, suffix: "x", devices: nil)
         #expect(machine.domain[list: "devices", "disks"].map { $0["bootOrder"] } == [1, 2])
-        machine.remove(try #require(machine.disks.first(where: \.isCD)))
+        machine.remove(try #require(machine.disks.first(where: { $0.isCD })))
         #expect(machine == before)
         for firmware in VirtualMachine.Firmware.allCases {
             machine.setFirmware(firmware, keepsVariables: true)
