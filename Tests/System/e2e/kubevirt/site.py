@@ -46,7 +46,7 @@ def blocker() -> str:
 def prepare():
     guest.files()
     releases.chart(local_volumes.CHART)
-    for name in local_volumes.IMAGES[:2]:
+    for name in local_volumes.IMAGES:
         releases.image(name)
 
 
@@ -55,8 +55,8 @@ def example_layers(file: str) -> dict[str, dict]:
     return {layer["name"]: copy.deepcopy(layer) for layer in example["layers"]}
 
 
-def create(test: Scenario, count: int, more_layers: list[dict] = ()):
-    """Returns the hosts of a new cluster."""
+def create(test: Scenario, count: int, more_layers: list[dict] = (), **fields):
+    """Returns the hosts of a new cluster, whose spec also has the fields."""
     hub, examples = test.lab.hub, example_layers("core-add-ons.yaml")
     layers = [_storage_layer(test), _without_kvm(examples["kubevirt"]), examples["multus"], examples["cdi"]]
     layers[2]["manifests"] = [{"name": "site", "content": json.dumps(ATTACHMENT)}]
@@ -74,7 +74,7 @@ def create(test: Scenario, count: int, more_layers: list[dict] = ()):
     (test.lab.directory / "shared").mkdir()
     hosts = [test.lab.add_host(settings=_bridge(number), data_size=2 * DATA_SIZE) for number in range(1, count + 1)]
     test.expect("the hosts register", lambda: (len(test.lab.registered_hosts()) == count, ""))
-    test.create_cluster([control_plane(hosts)], profiles=[{"name": PROFILE, "version": VERSION}])
+    test.create_cluster([control_plane(hosts)], profiles=[{"name": PROFILE, "version": VERSION}], **fields)
     wait_until_deployed(test)
     return hosts
 
@@ -124,7 +124,7 @@ def _without_kvm(layer: dict) -> dict:
 def _storage_layer(test: Scenario) -> dict:
     """Returns the starter's local volumes, and a second class in a directory that all hosts mount, as with NFS."""
     test.lab.hub.corbel("pack", "push", releases.chart(local_volumes.CHART), "--target-namespace=local-path-storage")
-    for name in local_volumes.IMAGES[:2]:
+    for name in local_volumes.IMAGES:
         test.lab.hub.corbel("image", "push", releases.image(name), name)
     common = {"create": True, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer"}
     classes = {
@@ -134,7 +134,7 @@ def _storage_layer(test: Scenario) -> dict:
         },
         "shared": {
             "storageClass": common | {"defaultClass": False, "defaultVolumeType": "hostPath"},
-            "sharedFileSystemPath": "/mnt",
+            "sharedFileSystemPath": "/media",
         },
     }
     chart = {"storageClassConfigs": classes, "nodePathMap": [], "helperImage": {"tag": VERSIONS.version("busybox")}}

@@ -1,13 +1,17 @@
 """At a site without a route to anywhere else, the console imports a guest from an OVA file, and the guest boots.
 
+The guest is then deleted, and restored from the backups of its disks.
 QEMU emulates the processors of the guest and of virt-v2v. The screenshots are in .build/screenshots/vm-import."""
 
+import re
 from pathlib import Path
 
+from corbel_dev.lab.lab import CLUSTER
 from corbel_dev.lab.traffic import fetch
 
 from ..kubevirt import site, vmware
 from ..scenario import PROVISIONING, SOON, Scenario
+from . import snapshots
 
 ON_REQUEST = True
 blocker = site.blocker
@@ -20,17 +24,21 @@ def prepare(directory: Path):
 
 
 def run(test: Scenario):
-    create_cluster(test)
-    with site.console(test, is_first=True) as page:
-        refuse(test, page)
-        inspect(test, page)
-        convert(test, page)
-        finish(test, page)
+    with snapshots.bucket(test):
+        create_cluster(test)
+        with site.console(test, is_first=True) as page:
+            refuse(test, page)
+            inspect(test, page)
+            convert(test, page)
+            finish(test, page)
+        restore(test)
 
 
 def create_cluster(test: Scenario, count: int = 1):
     test.lab.hub.corbel("image", "push", vmware.converter(), vmware.IMAGE)
-    return site.create(test, count, site.example_layers("vm-migration.yaml").values())
+    test.lab.hub.apply(snapshots.CREDENTIALS)
+    backup = {"s3": snapshots.S3, "volumes": {"selector": "backup=true"}}
+    return site.create(test, count, site.example_layers("vm-migration.yaml").values(), backup=backup)
 
 
 def begin(page, name: str, fields: dict):
@@ -77,13 +85,31 @@ def convert(test: Scenario, page):
     page.inspect("import-converted")
 
 
-def finish(test: Scenario, page):
-    page.submit({"Start the machine": True}, "Finish")
+def expect_guest(test: Scenario):
     test.expect(
         "the guest boots, and serves its second disk in the site's network",
         lambda: ((seen := fetch(vmware.ADDRESS, 80, "/data/page")) == vmware.PAGE, seen),
         2 * SOON,
     )
     test.check("it has its MAC address", fetch(vmware.ADDRESS, 80, "/address").strip() == "00:50:56:00:00:52")
+
+
+def finish(test: Scenario, page):
+    page.submit({"Start the machine": True}, "Finish")
+    expect_guest(test)
     test.expect("the OVA file and the Jobs are gone", lambda: leftovers(test))
     page.inspect("imported")
+
+
+def restore(test: Scenario):
+    hub, kubectl = test.lab.hub, test.lab.site.kubectl
+    kubectl("label", "-n", "default", "pvc", "--all", "backup=true")
+    test.expect(
+        "the site backs up both disks",
+        lambda: (len(re.findall(r"default/wiki\S* +\d", seen := hub.corbel("volume", "list", CLUSTER))) == 2, seen),
+        PROVISIONING,
+    )
+    kubectl("delete", "-n", "default", "vm", "wiki")
+    test.expect("the guest is deleted with its disks", lambda: (not (seen := kubectl("get", "pvc", "-oname")), seen))
+    hub.corbel("volume", "restore", CLUSTER, "default/wiki", "--vm", "--timeout", "8m")
+    expect_guest(test)
