@@ -7,6 +7,7 @@ ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage"
 COPY debian-packages /usr/share/corbel/
 # Kairos removes dracut once it has made its own initrd.
 RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         "linux-headers-$(ls /usr/lib/modules | sort -V | tail -n 1)" dracut gcc make \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \

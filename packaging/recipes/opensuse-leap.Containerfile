@@ -1,6 +1,7 @@
 # openSUSE Leap for the hosts of a cluster. See docs/how-to/build-an-os-image.md.
 FROM registry.opensuse.org/opensuse/leap:16.0
-RUN zypper --non-interactive install --no-recommends \
+RUN zypper --non-interactive update --no-recommends \
+    && zypper --non-interactive install --no-recommends \
         systemd systemd-networkd systemd-resolved udev dbus-broker kmod util-linux e2fsprogs dosfstools shadow \
         iproute2 findutils grep sed \
         util-linux-systemd ca-certificates ca-certificates-mozilla chrony curl logrotate pam pciutils smartmontools \

@@ -6,6 +6,7 @@ COPY debian-packages /usr/share/corbel/
 # into the image, and the scan of a newer lvm2 never ends under Buildah's seccomp profile.
 RUN mkdir /etc/lvm-build && echo 'devices { global_filter = ["r|.*|"] }' > /etc/lvm-build/lvm.conf
 RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
     && DEBIAN_FRONTEND=noninteractive LVM_SYSTEM_DIR=/etc/lvm-build apt-get install --yes --no-install-recommends \
         linux-image-generic linux-headers-generic gcc make \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \

@@ -114,13 +114,22 @@ public struct ImageFile: Sendable {
     }
 
     /// Reads the list of the image's software, without verifying it.
-    public func inventory() async throws -> ImageInventory {
+    public func inventory() async throws -> ImageInventory { try await inventory { try await bytes.read($0) } }
+
+    /// Reads the list of the image's software, and checks that one of `keys` has signed it.
+    public func inventory(trusting keys: [SignatureVerifier]) async throws -> ImageInventory {
+        try verify(trusting: keys)
+        let signed = try await trailer().bytes.dropLast(footer.count)
+        return try await inventory { Array(signed.suffix($0.count)) }
+    }
+
+    private func inventory(reading read: (Range<Int64>) async throws -> [UInt8]) async throws -> ImageInventory {
         if inventorySize == 0 { return ImageInventory() }
         let end = indexRange.upperBound
         guard (0...Int64(min(Self.inventoryLimit, indexRange.count))).contains(inventorySize) else {
             throw Self.damage("its header is malformed")
         }
-        let encoded = try await bytes.read(end - inventorySize..<end)
+        let encoded = try await read(end - inventorySize..<end)
         guard let json = try? JSONValue(parsing: encoded) else { throw Self.damage("its inventory is malformed") }
         return ImageInventory(json: json)
     }

@@ -14,6 +14,9 @@ extension ImageInventory {
         if programs.contains("containerd") {
             self.containerd = SemanticVersion(firstIn: try await run("containerd", ["--version"]))?.description
         }
+        if programs.contains("runc") {
+            self.runc = SemanticVersion(firstIn: try await run("runc", ["--version"]))?.description
+        }
         if programs.contains("etcd") {
             self.etcdTools = SemanticVersion(firstIn: try await run("etcd", ["--version"]))?.description
         }

@@ -63,7 +63,7 @@ enum Composition {
     static func checkKubernetes(in layers: [LayerSource]) -> [ProfileProblem] {
         guard let system = layers.first(where: { $0.layer.type == .os })?.pack, !system.kubernetesVersions.isEmpty,
             let source = layers.first(where: { $0.layer.type == .k8s }), let kubernetes = source.layer.pack,
-            !system.kubernetesVersions.contains(kubernetes.version)
+            !system.kubernetesVersions.contains(kubernetes.version.withoutBuildNumber)
         else { return [] }
         let contained = system.kubernetesVersions.joined(separator: ", ")
         return [

@@ -138,7 +138,8 @@ struct ProfileValidation {
                 .unknownDistribution, layer: layer, value: .string(pack.name), field: "\(field).name",
                 "must be \(known): hosts cannot install any other Kubernetes")
         }
-        let problems = installer?.problems(kubernetesVersion: pack.version, values: [:]).map(\.detail) ?? []
+        let problems =
+            installer?.problems(kubernetesVersion: pack.version.withoutBuildNumber, values: [:]).map(\.detail) ?? []
         let notAVersion = "a Kubernetes version must be a semantic version such as 1.33.6"
         for message in SemanticVersion(pack.version) == nil ? [notAVersion] : problems {
             report(.invalidVersion, layer: layer, value: .string(pack.version), field: "\(field).version", message)

@@ -45,7 +45,7 @@ struct RevisionRendering {
         var content = ClusterRevision(json: [:])
         content.clusterName = input.cluster.name
         content.json[path: ClusterRevision.fields.distribution.path] = .string(distribution.name)
-        content.kubernetesVersion = kubernetes?.version ?? ""
+        content.kubernetesVersion = kubernetes?.version.withoutBuildNumber ?? ""
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
         content.variables = variables
         let system = layers.firstIndex { $0.layer.type == .os }
@@ -235,7 +235,8 @@ struct RevisionRendering {
             let distribution = Distributions.ofPack(layer.pack ?? "")
         {
             let converted = distribution.normalized(
-                config, version: layer.packVersion ?? "", network: input.cluster.network ?? NetworkSpec())
+                config, version: layer.packVersion?.withoutBuildNumber ?? "",
+                network: input.cluster.network ?? NetworkSpec())
             layer.values["cluster", "config"] = converted.config
             warnings += converted.overridden.map { source.warning(.overriddenValue, $0) }
             warnings += converted.unread.prefix(10).map { source.warning(.unreadValue, $0) }
@@ -277,7 +278,8 @@ struct RevisionRendering {
         if layer.type == .os, let pack = layers.first(where: { $0.layer.type == .k8s })?.pack {
             let schema = pack.programSchema.flatMap(ProgramSchema.init(text:)) ?? ProgramSchema()
             let distribution = Distributions.ofPack(pack.packName)
-            let review = distribution?.review(["stages": stages], ofKubernetes: pack.version, against: schema)
+            let review = distribution?.review(
+                ["stages": stages], ofKubernetes: pack.version.withoutBuildNumber, against: schema)
             // The others depend on kubelet's configuration, which is in another layer.
             for error in review?.errors ?? [] where error.field.hasPrefix("stages.") {
                 report(.invalidConfiguration, index, path: error.field, value: error.value, error.detail)
@@ -339,7 +341,8 @@ struct RevisionRendering {
                 ProfileProblem(.invalidConfiguration, value: error.value, field: error.field, error.detail))
         }
         let changes = input.running.map { installer.problems(changing: $0.kubernetesValues, to: layer.values) } ?? []
-        for error in installer.problems(kubernetesVersion: layer.packVersion ?? "", values: layer.values) + changes {
+        let version = layer.packVersion?.withoutBuildNumber ?? ""
+        for error in installer.problems(kubernetesVersion: version, values: layer.values) + changes {
             let path = String(error.field.trimmingPrefix("values."))
             report(.invalidConfiguration, index, path: path, value: error.value, error.detail)
         }
@@ -353,7 +356,7 @@ struct RevisionRendering {
     private mutating func checkSettings(
         of layer: RevisionLayer, with distribution: any KubernetesDistribution, at index: Int
     ) {
-        let (source, version) = (layers[index], layer.packVersion ?? "")
+        let (source, version) = (layers[index], layer.packVersion?.withoutBuildNumber ?? "")
         let schema = source.pack?.programSchema.flatMap(ProgramSchema.init(text:)) ?? ProgramSchema()
         let review = distribution.review(layer.values, ofKubernetes: version, against: schema)
         for error in review.errors {
@@ -513,7 +516,7 @@ struct RevisionRendering {
             .clusterName: input.cluster.name, .clusterUID: input.cluster.uid,
             .clusterNamespace: input.cluster.namespace, .projectName: input.cluster.namespace,
             .podCIDR: String((input.cluster.network?.podCIDR ?? Defaults.podCIDR).prefix { $0 != "," }),
-            .kubernetesVersion: layers.first { $0.layer.type == .k8s }?.layer.pack?.version ?? "",
+            .kubernetesVersion: layers.first { $0.layer.type == .k8s }?.layer.pack?.version.withoutBuildNumber ?? "",
             .infraProfileName: base?.name ?? "", .infraProfileVersion: base?.version ?? "",
             .infraProfileUID: base?.uid ?? "", .endpoint: input.cluster.network?.controlPlaneEndpoint?.host ?? "",
             .cloudType: "edge-native",

@@ -38,7 +38,10 @@ struct LayerComparison {
             return [Change("pack", from: old.packTitle, to: new.packTitle, context.ruleForPack(of: new.type))]
         }
         if old.packVersion != new.packVersion {
-            let rule = context.ruleForVersion(of: new.type)
+            // Another build of the same Kubernetes has only the effect of its image.
+            let isRebuild =
+                new.type == .k8s && old.packVersion?.withoutBuildNumber == new.packVersion?.withoutBuildNumber
+            let rule = isRebuild ? FixedRule.packVersion : context.ruleForVersion(of: new.type)
             return [Change("version", from: old.packVersion, to: new.packVersion, rule)]
         }
         return []

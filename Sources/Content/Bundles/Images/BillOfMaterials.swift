@@ -16,6 +16,12 @@ struct BillOfMaterials {
             "hashes": [["alg": "SHA-256", "content": .string(file.hexadecimal)]],
         ]
         var components = (inventory.packages ?? []).compactMap(component(of:))
+        components += programs.map { module, version -> JSONValue in
+            [
+                "type": "library", "name": .string(module), "version": .string("v\(version)"),
+                "purl": .string("pkg:golang/\(module)@v\(version)"),
+            ]
+        }
         if let agent = inventory.agent {
             components.append(["type": "application", "name": "corbel-agent", "version": .string(agent.version)])
         }
@@ -26,6 +32,23 @@ struct BillOfMaterials {
             "bomFormat": "CycloneDX", "specVersion": "1.6", "version": 1, "metadata": ["component": subject],
             "components": .array(components),
         ]
+    }
+
+    /// The Go modules, by which advisories name the programs and the control plane of a Kubernetes image.
+    private var programs: [(module: String, version: String)] {
+        guard header.kind == .kubernetes else { return [] }
+        func tag(of name: String) -> String? {
+            let tag = inventory.versions.first { $0.key.hasSuffix("/\(name)") }?.value
+            return tag.flatMap { SemanticVersion(firstIn: $0) }?.description
+        }
+        let major = inventory.containerd.flatMap { SemanticVersion($0) }?.major ?? 1
+        let all: [(String, String?)] = [
+            ("k8s.io/kubernetes", header.version.withoutBuildNumber),
+            ("github.com/containerd/containerd" + (major > 1 ? "/v\(major)" : ""), inventory.containerd),
+            ("github.com/opencontainers/runc", inventory.runc), ("github.com/coredns/coredns", tag(of: "coredns")),
+            ("go.etcd.io/etcd/v3", inventory.etcd), ("go.etcd.io/etcd/server/v3", inventory.etcd),
+        ]
+        return all.compactMap { module, version in version.map { (module, $0) } }
     }
 
     private var distribution: (name: String, version: String)? {
@@ -44,6 +67,9 @@ struct BillOfMaterials {
         var component: JSONValue = [
             "type": isContainer ? "container" : "library", "name": .string(name), "version": .string(version),
         ]
+        if isContainer { component["purl"] = .string("pkg:docker/\(name)@\(PercentEncoding.encode(version))") }
+        // ``programs`` has the runtime of a Kubernetes image.
+        guard isContainer || header.kind != .kubernetes else { return nil }
         guard !isContainer, let type = inventory.packageType, let vendor = distribution?.name else { return component }
         // Scanners find advisories by the distribution and the source package.
         let upstream = inventory.sourcePackages[name].map {

@@ -37,6 +37,21 @@ public struct SemanticVersion: Sendable, Hashable, CustomStringConvertible {
     /// The release series, such as `1.33`.
     public var series: String { "\(major).\(minor)" }
 
+    /// The number of an image's build: 2 for `1.36.2+2`, and 1 for a version without one.
+    public var buildNumber: Int { build.count == 1 ? Self.number(Array(build[0].utf8)[...]) ?? 1 : 1 }
+
+    /// The same release in another build. The first has no number in its version.
+    public func withBuildNumber(_ number: Int) -> SemanticVersion {
+        var version = self
+        version.build = number == 1 ? [] : [String(number)]
+        return version
+    }
+
+    /// Compares by precedence, and then by ``buildNumber``.
+    public func isOlder(than other: SemanticVersion) -> Bool {
+        self < other || !(other < self) && buildNumber < other.buildNumber
+    }
+
     public var description: String {
         let tail = prerelease.isEmpty ? "" : "-" + prerelease.joined(separator: ".")
         return "\(major).\(minor).\(patch)" + tail + (build.isEmpty ? "" : "+" + build.joined(separator: "."))
@@ -56,6 +71,14 @@ public struct SemanticVersion: Sendable, Hashable, CustomStringConvertible {
             return !part.isEmpty && part.allSatisfy(\.isIdentifierByte) && hasValidZero
         }
         return allValid ? parts.map { String(decoding: $0, as: UTF8.self) } : nil
+    }
+}
+
+extension String {
+    /// A pack's version without its build number: `1.36.2` for `1.36.2+2`. Any other text stays as it is.
+    public var withoutBuildNumber: String {
+        guard let version = SemanticVersion(self), version.buildNumber > 1 else { return self }
+        return version.withBuildNumber(1).description
     }
 }
 

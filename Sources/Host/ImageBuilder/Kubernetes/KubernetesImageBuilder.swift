@@ -57,6 +57,7 @@ public struct KubernetesImageBuilder: Sendable {
             }
             inventory.add(containerImages: named.needed)
             if let version = inventory.containerd { inventory.packages?.append("containerd \(version)") }
+            if let version = inventory.runc { inventory.packages?.append("runc \(version)") }
             if inventory.containerd == nil { writer.progress("hosts will use the containerd and runc of their OS") }
             // Without the time of the build, the same programs yield the same image.
             var image = try await writer.write(tree, inventory: inventory, options: ["-all-root", "-all-time", "0"])
@@ -177,7 +178,7 @@ public struct KubernetesImageBuilder: Sendable {
     }
 
     private func checkVersion(in tree: RootTree) async throws {
-        let (name, version) = (recipe.versionProgram, writer.header.version)
+        let (name, version) = (recipe.versionProgram, writer.header.version.withoutBuildNumber)
         // A link is not resolved, since a program may act on the name by which it is called.
         let output = try await writer.tools.run(tree.resolve("/usr/bin") + "/\(name)", ["--version"])
         guard output.split(whereSeparator: { $0.isWhitespace || $0 == "+" }).contains(where: { $0 == "v\(version)" })
@@ -188,7 +189,7 @@ public struct KubernetesImageBuilder: Sendable {
     }
 
     private func checkedRelease(in tree: RootTree) async throws -> KubeadmRelease {
-        let (tools, version) = (writer.tools, writer.header.version)
+        let (tools, version) = (writer.tools, writer.header.version.withoutBuildNumber)
         let kubeadm = try await KubeadmRelease { try await tools.run(tree.resolve("/usr/bin/kubeadm"), $0) }
         let output = try await tools.run(tree.resolve("/usr/bin/kubelet"), ["--version"])
         let kubelet = output.split(whereSeparator: \.isWhitespace).last?.dropFirst() ?? ""

@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import HostDisk
 import ImageFormat
+import OCI
 
 /// Builds an OS image of a container image or a root tree (`docs/how-to/build-an-os-image.md`).
 public struct SystemBuilder: Sendable {
@@ -13,6 +14,8 @@ public struct SystemBuilder: Sendable {
     private let secureBoot: SecureBootKeys?
     /// Builds a source that is a Containerfile or a recipe.
     public var containerfiles: ContainerfileBuilder?
+    /// Becomes `ImageInventory.recipe`.
+    public var recipe: [String]?
 
     /// - Parameters:
     ///   - agent: The absolute path of the program `corbel-agent`.
@@ -81,6 +84,11 @@ public struct SystemBuilder: Sendable {
                 try await tree.run([$0] + $1)
             }
             if let kubernetes, inventory.packages != nil { inventory.add(containerImages: kubernetes.images) }
+            inventory.recipe = recipe
+            if case .containerfile(let file) = source {
+                inventory.containerfileDigest =
+                    Digest(of: try await writer.files.read(file, limit: 1 << 20)).description
+            }
             var image = try await writer.write(tree, inventory: inventory, secureBoot: secureBoot)
             image.ownKubernetes = kubernetes?.version
             image.containerImages.needed = kubernetes?.images ?? []

@@ -101,8 +101,24 @@ extension ImageCommand {
                     recipes: (try? await context.packagingDirectory()).map { $0 + "/recipes" },
                     arguments: buildArguments.map { "\($0.key)=\($0.value)" }, environment: context.environment,
                     files: context.files, commands: SubprocessRunner.interactive)
+                builder.recipe = try await recipe(in: context)
                 return try await builder.build(from: from, at: context.absolute(from))
             }
+        }
+
+        /// Everybody who can pull the image can read this, so an argument that may be a secret is only named.
+        private func recipe(in context: CommandContext) async throws -> [String] {
+            let source = try await context.files.exists(context.absolute(from)) ? context.absolute(from) : from
+            let paths = [("agent", agent), ("hub", hub), ("secure-boot-keys", secureBootKeys)]
+            var recipe = ["--from=\(source)"]
+            for argument in buildArguments.dictionary.sorted(by: <) {
+                let text = "\(argument.key)=\(argument.value)"
+                let isSecret = text.contains(#/(?i)^[^=]*(auth|cred|key|pass|secret|token)|://[^/]*@/#)
+                recipe.append("--build-arg=\(isSecret ? argument.key : text)")
+            }
+            for case (let option, let path?) in paths { recipe.append("--\(option)=\(context.absolute(path))") }
+            if let kernelArguments { recipe.append("--kernel-arguments=\(kernelArguments)") }
+            return recipe + (build.fips ? ["--fips"] : []) + (build.forContainers ? ["--for-containers"] : [])
         }
 
         static func neighbouringAgent() throws -> String {
@@ -136,7 +152,7 @@ extension ImageCommand {
         @Option(help: "One of \(Kubernetes.distributions).")
         var distribution = Distributions.default.name
 
-        @Option(help: "The version of Kubernetes, such as 1.33.6.")
+        @Option(help: "The version of Kubernetes, such as 1.33.6. For another build of it, add a number: 1.33.6+2.")
         var version: String
 
         @Option(
