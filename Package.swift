@@ -228,7 +228,10 @@ let package = Package(
             ]),
         module(
             "Cluster/Profiles",
-            ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
+            [
+                "CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "ObjectChecks", "Revisions", "CloudConfig",
+                "Distributions",
+            ]),
         module("Cluster/Providers", ["CorbelAPI", "Effects", "PKI", "Registry"]),
         module("Cluster/Reports", ["CorbelAPI", "YAML", "APIMachinery", "ClusterControllers", "Revisions"]),
         module(
@@ -395,7 +398,8 @@ let package = Package(
             [
                 "CorbelAPI", "Components", "Effects", "APIMachinery", "ControllerRuntime", "ResourceClient",
                 "ContentStore",
-                "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts", "ObjectChecks", "Planning", "Revisions",
+                "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts", "ObjectChecks", "Planning", "Reports",
+                "Revisions",
                 "HostRegistration", logging,
             ]),
         module(

@@ -82,7 +82,7 @@ public struct EdgeClusterReconciler: Reconciler {
             return [update.json[path: fields.phase.path], approval, update.startedAt.encodedField, hosts, halt]
         }
         var sources = ClusterSources.watches
-        if gate != nil { sources.append(ClusterSources.quarantines) }
+        if gate != nil { sources += [ClusterSources.quarantines, WatchedKind(reading: FleetRollout.groupKind)] }
         return sources + own.map { Watching.cluster(of: $0, wakes: EdgeCluster.groupKind) } + [
             Watching.cluster(of: ClusterUpdate.groupKind, updates, wakes: EdgeCluster.groupKind)
         ]
@@ -240,7 +240,7 @@ public struct EdgeClusterReconciler: Reconciler {
             }
             LayerSecrets.ensure(resolved, of: cluster, in: snapshot, &decision)
             var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
-            guard next.resourceVersion.isEmpty else { return (next, .desired(warnings: resolved.warnings)) }
+            guard next.resourceVersion.isEmpty else { return (next, .desired(resolved)) }
             next.ownerReferences = [OwnerReference(to: cluster, isController: true)]
             decision.create(next)
             status.recordResolving()

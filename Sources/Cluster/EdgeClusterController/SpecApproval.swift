@@ -68,7 +68,8 @@ struct SpecApproval {
 extension ClusterUpdate {
     /// Whether only the cluster's spec has approved the update.
     var isApprovedBySpec: Bool {
-        guard isApproved, let approver = self.approval.approver else { return false }
+        guard isApproved, let approver = self.approval.approver?.replacing(AutomaticApproval.stepSuffix, with: "")
+        else { return false }
         return approver == SpecApproval.author || approver.hasSuffix(AutomaticApproval.suffix)
     }
 }

@@ -12,7 +12,7 @@ struct UpdateRequest {
     /// How the latest revision relates to the cluster's spec.
     enum TargetStatus {
         /// The profiles resolve to the latest revision.
-        case desired(warnings: [Finding])
+        case desired(ResolvedRevision)
         /// The profiles are invalid or being resolved. An existing update to the latest revision may still be approved.
         case lastValid
         /// The profiles resolve to the latest revision, but the running revision does not allow the change.
@@ -111,15 +111,14 @@ struct UpdateRequest {
         return "the cluster has changed and can no longer be updated to \(update.toRevision): \(problems)"
     }
 
-    /// Returns the update with a new plan if its hosts have changed: the approver has to see the impact on every
-    /// host. `nil` while the layers are being read.
+    /// Returns the update with a new plan if its hosts or its later steps have changed: the approver has to see
+    /// them. `nil` while the layers are being read.
     private func replanned(
         _ update: ClusterUpdate, from origins: UpdateOrigins, for edgeCluster: EdgeCluster
     ) -> ClusterUpdate? {
         let planned = Set(update.plan.hosts.map { [$0.name, $0.fromRevision] })
-        guard planned != Set(hosts(of: edgeCluster).map { [$0.name, origins.revision(of: $0.name)?.name] }) else {
-            return update
-        }
+        let current = Set(hosts(of: edgeCluster).map { [$0.name, origins.revision(of: $0.name)?.name] })
+        guard planned != current || update.plan.steps != requested.steps else { return update }
         guard let plan = plan(from: origins, for: edgeCluster) else { return nil }
         var changed = update
         changed.plan = plan
@@ -183,14 +182,16 @@ struct UpdateRequest {
         {
             plan.warnings.insert(.revertEnded, at: 0)
         }
-        for warning in warnings where warning.reason == .encryptionKeyDropped { plan.warnings.append(warning) }
+        plan.warnings += requested.warnings.filter { $0.reason == .encryptionKeyDropped }
+        plan.steps = requested.steps
         return plan
     }
 
     /// Those of the resolution or, without one, those that the update has already.
-    private var warnings: [Finding] {
-        if case .desired(let warnings) = target { return warnings }
-        return scope.updates.first { $0.toRevision == latest.name }?.plan.warnings ?? []
+    private var requested: (warnings: [Finding], steps: [PlanRecord.Step]) {
+        if case .desired(let resolved) = target { return (resolved.warnings, resolved.steps) }
+        let plan = scope.updates.first { $0.toRevision == latest.name }?.plan
+        return (plan?.warnings ?? [], plan?.steps ?? [])
     }
 
     private func hosts(of edgeCluster: EdgeCluster) -> [PlannedHost] {

@@ -176,8 +176,3 @@ public struct FleetRolloutReconciler: Reconciler {
         }
     }
 }
-
-extension WatchedKind {
-    /// Makes a kind readable, without waking the reconciler.
-    init(reading kind: GroupKind) { self.init(kind, predicate: .matching { _ in false }, affects: { _, _ in [] }) }
-}

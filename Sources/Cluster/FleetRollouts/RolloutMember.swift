@@ -20,17 +20,41 @@ struct RolloutMember {
 
     /// - Parameter failure: Why the member has failed, according to the stored status.
     init(_ name: String, in namespace: String, failure: String?, _ snapshot: Snapshot, now: Timestamp) {
-        let found = snapshot.get(ClusterUpdate.self, namespace: namespace, name: name)
+        let first = snapshot.get(ClusterUpdate.self, namespace: namespace, name: name)
+        let owner = first.flatMap { snapshot.get(EdgeCluster.self, namespace: namespace, name: $0.clusterName) }
+        let found = first.map { Self.currentStep(from: $0, of: owner, snapshot) }
         self.name = name
         update = found
-        cluster = found.flatMap { snapshot.get(EdgeCluster.self, namespace: namespace, name: $0.clusterName) }
-        approvalTime = found?.approval.time ?? now
+        cluster = owner
+        approvalTime = first?.approval.time ?? now
         if let found { (state, message) = status(of: found, now: now) }
+        if let found, state == .updated, found.plan.steps.count > 1 {
+            (state, message) = Self.status(afterStep: found, of: owner, snapshot)
+        }
         if state == .updating, let found, found.isPaused, let quarantine = snapshot.quarantine(of: found) {
             message = "it is paused, and \(quarantine.message)"
         }
         // Reverting or deleting a cluster that the change has broken must not pass the change on to the next one.
         if state == .skipped, let failure { (state, message) = (.failed, failure) }
+    }
+
+    /// Returns the last approved step of an upgrade that takes several updates; otherwise the update itself.
+    private static func currentStep(
+        from first: ClusterUpdate, of cluster: EdgeCluster?, _ snapshot: Snapshot
+    ) -> ClusterUpdate {
+        guard first.plan.steps.count > 1, let cluster else { return first }
+        return snapshot.list(ClusterUpdate.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+            .filter { $0.isApproved && $0.continues(first) }.max { $0.order < $1.order } ?? first
+    }
+
+    private static func status(afterStep step: ClusterUpdate, of cluster: EdgeCluster?, _ snapshot: Snapshot) -> Status
+    {
+        let latest = snapshot.get(ClusterUpdate.self, namespace: step.namespace, name: cluster?.latestRevision ?? "")
+        if let latest, latest.order > step.order, latest.isAborted || !latest.continues(step) {
+            return (.skipped, "its remaining steps were superseded or discarded")
+        }
+        let blocked = cluster?.waits.first { $0.reason == .approvalBlocked }
+        return (.updating, blocked?.message ?? "its next step is \(step.plan.steps[1].title)")
     }
 
     /// The member as the status shows it. A site's message can have any length.
@@ -53,7 +77,8 @@ struct RolloutMember {
         let problem = isComplete ? cluster.healthProblem : nil
         if let problem, cluster.gatingHealth.level == .red { return (.failed, problem) }
         if cluster.isSiteUnreachable || cluster.isRestored {
-            return (now < approvalTime + Self.unreachableTimeout ? .unreachable : .skipped, "its site is unreachable")
+            let since = update.approval.time ?? approvalTime
+            return (now < since + Self.unreachableTimeout ? .unreachable : .skipped, "its site is unreachable")
         }
         // The cache may have the completion before it has the cluster's health of that time.
         guard isComplete, running == update.order else { return (.updating, update.isPaused ? "it is paused" : "") }

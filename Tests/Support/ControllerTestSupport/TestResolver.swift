@@ -3,7 +3,7 @@ public import Revisions
 
 /// Creates revisions from `EdgeCluster.spec.variables`: the versions of the OS and Kubernetes, a value of the
 /// add-on layer `web`, and the name of the layer that has the Namespace `shop`. Kubernetes cannot return to an
-/// earlier minor version.
+/// earlier minor version. With the variable `steps`, it goes through these versions, which spaces separate.
 public struct TestResolver: RevisionResolver {
     public init() {}
 
@@ -16,7 +16,9 @@ public struct TestResolver: RevisionResolver {
             ])
         }
         let os = variables["os"]?.stringValue ?? "1.0.0"
-        let kubernetes = variables["kubernetes"]?.stringValue ?? "1.33.6"
+        let route = (variables["steps"]?.stringValue ?? "").split(separator: " ").map(String.init)
+        let steps = route.filter { $0 > input.running?.kubernetesVersion ?? "" }
+        let kubernetes = steps.first ?? route.last ?? variables["kubernetes"]?.stringValue ?? "1.33.6"
         if let problem = Self.downgrade(to: kubernetes, input) { return .invalid([problem]) }
         let web = variables["web"]?.stringValue ?? "one"
         var layers: [RevisionLayer] = [
@@ -40,6 +42,7 @@ public struct TestResolver: RevisionResolver {
             "os": ["pack": "edge-os", "version": .string(os), "image": .string("registry/os:\(os)@sha256:\(os)")],
             "layers": .array(layers.map(\.json)),
         ])
+        resolved.steps = steps.map { PlanRecord.Step(json: ["title": .string($0), "digest": .string(web)]) }
         if let version = variables["workerOS"]?.stringValue {
             var pool = RevisionPool()
             pool.name = input.cluster.pools.last?.name

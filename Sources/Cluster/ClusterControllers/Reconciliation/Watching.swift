@@ -120,3 +120,10 @@ public enum Watching {
         return object.label(WellKnown.clusterName) ?? Machine.fields.clusterName.value(in: object.json)
     }
 }
+
+extension WatchedKind {
+    /// Makes a kind readable, without waking the reconciler.
+    public init(reading kind: GroupKind) {
+        self.init(kind, predicate: .matching { _ in false }, affects: { _, _ in [] })
+    }
+}

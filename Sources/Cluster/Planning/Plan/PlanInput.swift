@@ -31,10 +31,11 @@ struct PlanInput: Sendable {
         let revision = ClusterRevision.next(for: resolved, of: cluster, after: ownRevisions.max { $0.precedes($1) })
         let target = readsLayers ? try await planning.embedded(revision) : revision
         let originRevisions = readsLayers ? try await planning.embedded(origins: origins.revisions) : origins.revisions
-        let plan = UpdatePlan(
+        var plan = UpdatePlan(
             from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
             layers: cluster.layers ?? [],
             warnings: resolved.warnings + userDataWarnings + supportWarnings(for: revision))
+        plan.steps = resolved.steps
         let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
         return ClusterPlan(
             namespace: cluster.namespace, plan: plan, revision: revision, embeddedRevision: target,

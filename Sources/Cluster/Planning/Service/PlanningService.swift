@@ -47,10 +47,14 @@ public enum PlanResolution: Sendable, Hashable {
     /// One line for each problem.
     case invalid([String])
 
-    /// `{spec, warnings}` or `{problems}`.
+    /// `{spec, warnings, steps}` or `{problems}`.
     public var json: JSONValue {
         switch self {
-        case .resolved(let resolved): ["spec": resolved.spec, "warnings": .array(resolved.warnings.map(\.json))]
+        case .resolved(let resolved):
+            [
+                "spec": resolved.spec, "warnings": .array(resolved.warnings.map(\.json)),
+                "steps": .array(resolved.steps.map(\.json)),
+            ]
         case .invalid(let problems): ["problems": JSONValue(problems)]
         }
     }
@@ -61,6 +65,7 @@ public enum PlanResolution: Sendable, Hashable {
             return
         }
         let warnings = (json["warnings"]?.arrayValue ?? []).map { Finding(json: $0) }
-        self = .resolved(ResolvedRevision(spec: spec, warnings: warnings))
+        let steps = (json["steps"]?.arrayValue ?? []).map { PlanRecord.Step(json: $0) }
+        self = .resolved(ResolvedRevision(spec: spec, warnings: warnings, steps: steps))
     }
 }

@@ -18,7 +18,13 @@ public struct ProfileResolver: RevisionResolver {
 
     /// Resolves the profiles of a cluster to a revision, or reports all problems of the first phase that fails. Later
     /// phases would report only follow-on errors. Requests are made only while there are no problems.
+    ///
+    /// If the cluster is more than one update away from its Kubernetes version, the revision is that of the next step.
     public func resolve(_ input: ResolutionInput) -> Resolution {
+        UpgradeRoute(input, parse: parse)?.resolution(by: resolveStep) ?? resolveStep(input)
+    }
+
+    private func resolveStep(_ input: ResolutionInput) -> Resolution {
         let (profiles, notFound) = Composition.select(input)
         if !notFound.isEmpty { return Self.invalid(notFound) }
         var patternSteps = Pattern.stepLimit

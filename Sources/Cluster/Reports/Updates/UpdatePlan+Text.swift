@@ -8,7 +8,7 @@ extension UpdatePlan {
     /// The human-readable plan, as `corbel plan` prints it: lines without colours, each ending with a line break.
     public var text: String {
         let sections = [
-            header, layerLines, createdLines, settingLines, variableLines, hostLines,
+            header, stepLines, layerLines, createdLines, settingLines, variableLines, hostLines,
             list("Pods that restart", restarts),
             list("Look closely", highlights), list("Warnings", warnings.map(\.message)),
             list("Cannot be undone", irreversible), list("Downtime", downtime.map { [$0] } ?? []),
@@ -31,6 +31,11 @@ extension UpdatePlan {
         guard impact.touchesHosts, touched.count < hosts.count else { return impact.effect }
         return touched.isEmpty
             ? "but no host needs it" : "for \(touched.joined(separator: ", ")); the other hosts are not affected"
+    }
+
+    private var stepLines: [String] {
+        let lines = steps.enumerated().map { "\($0 + 1). \($1.title)\($0 == 0 ? " (the update below)" : "")" }
+        return list("Steps, which one approval covers", steps.count > 1 ? lines : [])
     }
 
     private var layerLines: [String] {

@@ -17,6 +17,8 @@ public struct UpdatePlan: Sendable, Hashable {
     public var downtime: String?
     /// One sentence for each workload whose pods are replaced.
     public var restarts: [String] = []
+    /// As in `PlanRecord.steps`.
+    public var steps: [PlanRecord.Step] = []
     /// Whether its text and its ``record`` leave out long parts of objects.
     public var isFolded = true
     private var createdLayers: [RevisionLayer] = []
@@ -88,6 +90,7 @@ public struct UpdatePlan: Sendable, Hashable {
         irreversible = record.irreversible
         restarts = record.restarts
         downtime = record.downtime
+        steps = record.steps
     }
 
     /// The plan as stored in `ClusterUpdate.spec.plan`, without unchanged layers. A huge diff is abridged.
@@ -107,6 +110,7 @@ public struct UpdatePlan: Sendable, Hashable {
         record.warnings = warnings
         record.irreversible = irreversible
         record.downtime = downtime
+        record.steps = steps
         return record
     }
 

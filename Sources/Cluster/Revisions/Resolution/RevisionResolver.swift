@@ -88,8 +88,11 @@ public struct ResolvedRevision: Sendable, Hashable {
     public var warnings: [Finding]
     /// The entries that the Secret of each layer needs, by layer and key. An entry never changes once it is stored.
     public var layerSecrets: [String: [String: String]] = [:]
+    /// As in `PlanRecord.steps`. The content is that of the first.
+    public var steps: [PlanRecord.Step]
 
-    public init(spec: JSONValue, warnings: [Finding] = []) {
+    public init(spec: JSONValue, warnings: [Finding] = [], steps: [PlanRecord.Step] = []) {
+        self.steps = steps
         self.spec = spec
         self.warnings = warnings
     }

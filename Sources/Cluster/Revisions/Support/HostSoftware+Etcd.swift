@@ -3,8 +3,6 @@ import Distributions
 
 /// The rules of etcd's upgrade guides (https://etcd.io/docs/v3.6/upgrades/).
 extension HostSoftware {
-    /// For a series, the version that all members must run before the first is upgraded to it.
-    private static let etcdPrerequisites = ["3.6": "3.5.32", "3.7": "3.6.11"]
     /// From this minor version, kubeadm starts etcd with flags that etcd 3.5 does not have.
     private static let firstMinorWithoutEtcd35 = 36
 
@@ -41,7 +39,8 @@ extension HostSoftware {
         if let from = running.etcd, let to = etcd { return etcdFindings(from: from, to: to) }
         let mayChange = running.kubernetesVersion?.series != kubernetesVersion?.series || running.etcd != etcd
         guard mayChange, kubernetes != nil, case .etcd? = distribution?.datastore else { return [] }
-        let rules = Self.etcdPrerequisites.map { "\($0.value) before \($0.key)" }.sorted().joined(separator: ", ")
+        let rules = KubernetesRelease.etcdPrerequisites.map { "\($0.value) before \($0.key)" }.sorted().joined(
+            separator: ", ")
         return Self.etcdFinding(
             .warns, "etcd's version may change, but the images do not show from which version to which",
             remedy: "check that etcd goes up at most one minor version, and that its members run at least \(rules)")
@@ -62,7 +61,7 @@ extension HostSoftware {
         let permanent = Self.etcdFinding(
             .warns, "etcd goes from \(from) to \(to), and stays upgraded on a host that rolls back",
             remedy: "keep a snapshot from before the update: restoring it is the only way back")
-        guard let least = SemanticVersion(Self.etcdPrerequisites[to.series] ?? ""), from < least else {
+        guard let least = SemanticVersion(KubernetesRelease.etcdPrerequisites[to.series] ?? ""), from < least else {
             return permanent
         }
         return Self.etcdFinding(

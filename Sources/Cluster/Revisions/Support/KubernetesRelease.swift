@@ -10,6 +10,9 @@ public struct KubernetesRelease: Sendable, Hashable {
     /// first. Empty if no recommendation is recorded.
     public let containerd: [String]
 
+    /// For a series of etcd, the version that all members must run before the first is upgraded to it.
+    public static let etcdPrerequisites = ["3.6": "3.5.32", "3.7": "3.6.11"]
+
     /// All known releases, oldest first.
     public static let all: [Self] = [
         Self(minor: 26, endOfLife: "2024-02-28", containerd: ["1.6.15", "1.7.0"]),

@@ -81,7 +81,7 @@ struct HubResolver: PlanningService {
             readYAML: HubControllers.readYAML)
         switch settings.added(to: ofProfiles) {
         case .resolved(let resolved):
-            return .resolved(ResolvedRevision(spec: resolved.spec, warnings: resolved.warnings))
+            return .resolved(ResolvedRevision(spec: resolved.spec, warnings: resolved.warnings, steps: resolved.steps))
         case .invalid(let problems): return .invalid(problems.map(\.description))
         case .pending: preconditionFailure("an outcome is never pending")
         }

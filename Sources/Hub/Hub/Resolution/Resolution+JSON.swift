@@ -62,6 +62,7 @@ extension Resolution {
             let secrets = JSONObject(resolved.layerSecrets.map { ($0.key, JSONValue($0.value)) }) { $1 }
             return [
                 "spec": resolved.spec, "warnings": .array(resolved.warnings.map(\.json)), "secrets": .object(secrets),
+                "steps": .array(resolved.steps.map(\.json)),
             ]
         }
     }
@@ -69,6 +70,7 @@ extension Resolution {
     init(json: JSONValue) {
         if let spec = json["spec"] {
             var resolved = ResolvedRevision(spec: spec, warnings: json.list("warnings").map { Finding(json: $0) })
+            resolved.steps = json.list("steps").map { PlanRecord.Step(json: $0) }
             for (layer, entries) in json["secrets"]?.objectValue ?? [:] {
                 resolved.layerSecrets[layer] = entries.stringMap
             }

@@ -97,6 +97,7 @@ struct Approve: TerminalCommand {
         }
         _ = try await connection.client.approve(update, approval)
         context.progress.event("approved \(update.toRevision)")
+        if !waiting.doesNotWait { update = try await context.lastStep(from: update, connection.client, waiting) }
         return try await context.follow(update, to: .completion, connection.client, options, waiting)
     }
 }

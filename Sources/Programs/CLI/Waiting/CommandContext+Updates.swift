@@ -37,6 +37,37 @@ extension CommandContext {
         throw Self.failure(outcome, last)
     }
 
+    /// Follows the steps of an upgrade, and returns the last one once it is approved, or else the one that has stopped.
+    func lastStep(
+        from first: ClusterUpdate, _ client: KubeClient, _ waiting: WaitOptions
+    ) async throws -> ClusterUpdate {
+        let progress = progress
+        let waiter = ObjectWaiter(
+            client: client, time: time, progress: progress, timeout: waiting.limit, awaited: "finished its step")
+        var update = first
+        while update.plan.steps.count > 1 {
+            let step = update
+            let outcome = try await waiter.wait(for: step.key) { object -> RolloutOutcome? in
+                guard let summary = object.map({ RolloutSummary(ClusterUpdate($0)) }) else { return .deleted }
+                progress.event(summary.text)
+                return summary.outcome
+            }
+            guard outcome == .completed else { break }
+            progress.event("next step: \(step.plan.steps[1].title)")
+            let key = EdgeCluster.key(namespace: step.namespace, name: step.clusterName)
+            let name = try await waiter.wait(for: key) { object -> String? in
+                guard let cluster = object.map({ EdgeCluster($0) }) else { return step.name }
+                for wait in cluster.waits where wait.reason == .approvalBlocked { progress.event(wait.message) }
+                let isBlocked = cluster.waits.contains { $0.reason == .approvalBlocked }
+                let next = (isBlocked ? [] : cluster.openUpdates) + [cluster.currentRevision ?? ""]
+                return next.first { ObjectName.order(ofRevision: $0) > step.order }
+            }
+            update = try await UpdateSelection(client: client, namespace: step.namespace).find(name)
+            guard update.continues(step) else { break }
+        }
+        return update
+    }
+
     /// Warns if the update's site is unreachable, because an approval, pause or abort then takes effect later.
     private func warnIfSiteIsUnreachable(for update: ClusterUpdate, _ client: KubeClient) async throws {
         guard !update.isFinal else { return }

@@ -36,6 +36,30 @@ import Testing
         #expect(wait?.message.contains(reason) == true)
     }
 
+    @Test(
+        "The approval of an upgrade's first step covers the others, with their downtime",
+        arguments: [["a"], ["a", "b", "c"]])
+    func approvesSteps(hosts: [String]) {
+        var world = TestWorld.running(hosts)
+        world.setVariable("steps", "1.34.0 1.35.0 1.36.0")
+        world.run(rounds: 5)
+        #expect(world.updatePhases == [.pendingApproval])
+        world.approve(downtime: hosts.count == 1)
+        world.run(rounds: 200) { $0.updatePhases == [.completed, .completed, .completed] }
+        #expect(world.updatePhases == [.completed, .completed, .completed])
+        #expect(world.update?.approval.approver == "operator (with an earlier step)")
+    }
+
+    @Test("It does not cover what was changed since", arguments: [("web", "two"), ("steps", "1.34.0 1.35.0 1.36.0")])
+    func leavesOtherSteps(variable: String, value: String) {
+        var world = TestWorld.running(["a", "b", "c"])
+        world.approveUpdate(of: "steps", to: "1.34.0 1.35.0")
+        world.run { $0.updatePhases == [.progressing] }
+        world.setVariable(variable, value)
+        world.run(rounds: 100)
+        #expect(world.updatePhases == [.completed, .pendingApproval])
+    }
+
     @Test("Reverting a change before its update has started withdraws the approval")
     func revertWithdrawsApproval() throws {
         var world = makeWorld()

@@ -42,6 +42,28 @@ struct FleetRolloutTests {
         #expect(step == expected)
     }
 
+    @Test(
+        "A cluster counts as updated only after its last step, and the failure of a later step halts the rollout",
+        arguments: [(ClusterUpdate.Phase.completed, "aabc UpdateInProgress"), (.halted, "aa Halted")])
+    func followsSteps(phase: ClusterUpdate.Phase, expected: String) {
+        var fleet = TestFleet(spec: ["soak": "0s"])
+        let steps = ["1.34", "1.35"].map { PlanRecord.Step(json: ["title": .string($0)]) }
+        fleet[update: "a"].plan.steps = steps
+        fleet[update: "a"].labels = [WellKnown.clusterName: "a"]
+        fleet.run()
+        fleet.complete("a")
+        #expect(fleet.run(after: 60) == "a UpdateInProgress")
+        var next = fleet[update: "a"]
+        next.name = "a-1-3-c"
+        next.toRevision = next.name
+        next.approval.revision = next.name
+        next.plan.steps = [steps[1]]
+        next.phase = phase
+        fleet.snapshot.insert(Unstructured(next))
+        if phase == .completed { fleet[cluster: "a"].currentRevision = next.name }
+        #expect(fleet.run(after: 60) == expected)
+    }
+
     @Test("A problem restarts the soak time")
     func restartsSoak() throws {
         var fleet = TestFleet()

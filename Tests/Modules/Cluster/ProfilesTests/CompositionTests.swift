@@ -179,9 +179,13 @@ extension Mistake {
         Mistake(
             "a skipped minor", .kubernetesMinorSkipped,
             #"\#(infra), layer k8s: Kubernetes must be upgraded one minor version at a time: the cluster runs "#
-                + #"1.33.6, so 1.34 comes next: "1.35.0""#,
+                + "1.33.6, and the project has no pack edge-k8s for 1.36, 1.37; `corbel profile upgrade infra` builds "
+                + #"the images: "1.38.0""#,
             field: "spec.layers[1].pack"
-        ) { $0.infra = $0.infra.replacing("1.33.6", with: "1.35.0") },
+        ) {
+            $0.infra = $0.infra.replacing("1.33.6", with: "1.38.0")
+            $0.changePacks = { $0.append($0[1].withVersion("1.38.0")) }
+        },
         Mistake(
             "another DNS domain", .invalidConfiguration,
             #"\#(infra), layer k8s, cluster.config.clusterConfiguration.networking.dnsDomain: the domain of an "#
@@ -265,7 +269,7 @@ struct CompositionTests {
         #expect(errors.count == 1 && errors[0].contains("has upgraded hosts to 1.34.1; resume it"))
         #expect(problems("1.34.0", newest: "1.34.1") == [])
         #expect(problems("1.33.6", newest: "1.33.9") == [])
-        #expect(problems("1.35.0", newest: "1.34.1").count == 1, "the other hosts would skip a minor version")
+        #expect(problems("1.35.0", newest: "1.34.1") == [], "the other hosts first go to 1.34")
     }
 
     @Test("A system may contain several versions of Kubernetes")

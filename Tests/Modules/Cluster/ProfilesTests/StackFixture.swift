@@ -83,6 +83,7 @@ struct StackFixture: CustomTestStringConvertible {
     var running: ClusterRevision?
     var newestKubernetes: SemanticVersion?
     var extraProfiles: [String] = []
+    var changePacks: @Sendable (inout [Pack]) -> Void = { _ in }
 
     var infraProfile: ClusterProfile {
         ClusterProfile(
@@ -103,6 +104,8 @@ struct StackFixture: CustomTestStringConvertible {
     var input: ResolutionInput {
         var cluster = EdgeCluster(json: cluster)
         if !usesAddOn { cluster.json["spec", "profiles"] = [["name": "infra", "version": "1.0.0"]] }
+        var packs = self.packs
+        changePacks(&packs)
         return ResolutionInput(
             cluster: cluster,
             profiles: [infraProfile, addOnProfile] + extraProfiles.map { ClusterProfile(json: Self.parse($0)) },
@@ -167,6 +170,15 @@ struct StackFixture: CustomTestStringConvertible {
         var copy = self
         change(&copy)
         return copy
+    }
+}
+
+extension Pack {
+    func withVersion(_ version: String) -> Pack {
+        var pack = self
+        pack.name = Pack.objectName(self.packName, version)
+        pack.version = version
+        return pack
     }
 }
 

@@ -72,9 +72,36 @@ public struct Pack: TypedResource, JSONView {
     /// The blobs of the pack's charts and manifests.
     public var blobs: [BlobReference] { self.charts.map(\.archive) + self.manifests.compactMap(\.blob) }
 
+    /// The OS image or the Kubernetes image that the values name by its digest, as a build writes them.
+    public var imageFile: String? {
+        let words = self.values.split(separator: "\n").map { $0.split(separator: " ") }
+        return words.first { $0.count == 2 && $0[0] == "uri:" && $0[1].utf8.contains("@sha256:".utf8) }.map {
+            String($0[1])
+        }
+    }
+
+    /// The version of etcd among the pack's container images.
+    public var etcdVersion: SemanticVersion? {
+        self.images.compactMap { $0.split(separator: "/").last }.first { $0.hasPrefix("etcd:") }
+            .flatMap { SemanticVersion(firstIn: String($0.dropFirst("etcd:".count))) }
+    }
+
     /// Returns the name of a pack's object: the pack's name and version, with invalid characters replaced.
     public static func objectName(_ name: String, _ version: String) -> String {
         let text = "\(name)-\(version)".lowercased()
         return String(text.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "-") ? $0 : "-" })
+    }
+}
+
+extension [Pack] {
+    /// Returns the newest build of a pack's newest release; `nil` if there is none. Pre-releases are left out.
+    ///
+    /// - Parameter series: The only series to consider, such as `1.33`.
+    public func newest(_ name: String, in series: String? = nil) -> Pack? {
+        let versions = filter { $0.packName == name }.compactMap { pack in
+            SemanticVersion(pack.version, allowingV: true).map { (pack: pack, version: $0) }
+        }
+        return versions.filter { $0.version.prerelease.isEmpty && (series == nil || $0.version.series == series) }
+            .max { $0.version.isOlder(than: $1.version) }?.pack
     }
 }

@@ -123,6 +123,12 @@ public struct ClusterRevision: TypedResource, JSONView {
         return Set(self.layers.flatMap { $0.images }).union(pinned).sorted()
     }
 
+    /// The image files of all pools, and the container images of all layers, sorted.
+    public var allImages: [String] {
+        let files = distinctPools().flatMap { forPool($0).imageFiles }
+        return Set(files + self.layers.flatMap { $0.images }).sorted()
+    }
+
     /// Returns the image files for the hosts of one architecture; `nil` for each that the revision does not have.
     public func imageFiles(for architecture: Architecture) -> (system: String?, kubernetes: String?, agent: String?) {
         architecture == .arm64

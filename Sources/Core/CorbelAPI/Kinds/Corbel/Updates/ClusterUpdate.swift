@@ -127,6 +127,13 @@ public struct ClusterUpdate: TypedResource, JSONView {
         }
     }
 
+    /// Whether the plan of an earlier update has announced this one as a later step, and nothing else changes with it.
+    public func continues(_ earlier: ClusterUpdate) -> Bool {
+        let plan = self.plan
+        return order > earlier.order && !plan.steps.isEmpty && plan.settings.isEmpty && plan.variables.isEmpty
+            && Array(earlier.plan.steps.dropFirst().suffix(plan.steps.count)) == plan.steps
+    }
+
     /// Returns the progress of a host; `nil` if the rollout has not recorded any.
     public func status(ofHost name: String) -> HostRolloutStatus? { self.hostStatuses.first { $0.name == name } }
 }

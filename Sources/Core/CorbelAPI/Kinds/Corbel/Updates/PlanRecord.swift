@@ -21,11 +21,36 @@ public struct PlanRecord: NestedObject {
         public let irreversible = Field<[String]>("irreversible", "Descriptions of the steps that cannot be undone.")
         public let downtime = Field<String?>(
             "downtime", "Why the update takes the cluster down; absent if it does not.")
+        public let steps = Field<[Step]>(
+            "steps",
+            "For an upgrade to another minor version of Kubernetes: this update, and those that follow it. An approval "
+                + "covers them all.", .omitEmpty)
     }
 
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// One of the updates through which a cluster reaches the Kubernetes version of its profile.
+    public struct Step: NestedObject {
+        public final class Fields: Sendable {
+            public let title = Field<String>("title", "What the step leads to, such as `Kubernetes 1.33.6`.")
+            public let digest = Field<String>("digest", "The digest of the profiles, packs and values that it uses.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
+
+    /// The titles of the steps that follow this update, as a sentence; `nil` if none does.
+    public var laterSteps: String? {
+        guard self.steps.count > 1 else { return nil }
+        let titles = self.steps.map { $0.title }
+        return
+            "this update leads to \(titles[0]); its approval also covers the \(titles.count == 2 ? "one" : "ones") to "
+            + titles.dropFirst().joined(separator: ", then to ")
+    }
 
     /// The changes to one layer.
     public struct Layer: NestedObject {
