@@ -25,6 +25,8 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
     public static let agentImage = MediaType("application/vnd.corbel.agent.v1")
     /// A software bill of materials. It is the type of the artifact and of its only layer.
     public static let cycloneDX = MediaType("application/vnd.cyclonedx+json")
+    /// Upstream's releases and the database of the vulnerability scanner. It is the type of the artifact.
+    public static let advisories = MediaType("application/vnd.corbel.advisories.v1")
     /// A patch between two such images. It is the type of the artifact and of its layers.
     public static let imagePatch = MediaType("application/vnd.corbel.patch.v1")
     /// An installer. It is the type of the artifact and of its only layer, the ISO.

@@ -47,6 +47,7 @@ public struct ContentChecker: Sendable {
         let ofImages = try await software.check(target, after: running, in: cluster)
         check.findings += ofImages.findings
         check.imageSigners = ofImages.signers
+        if let running { try await software.addPackages(of: target, after: running, to: &check) }
         return check
     }
 

@@ -3,6 +3,7 @@ public import CorbelAPI
 import ImageFormat
 import OCI
 import Planning
+public import Reports
 public import ResourceClient
 import Revisions
 
@@ -12,6 +13,7 @@ public struct SoftwareChecker: Sendable {
     private let registry: any ContentSource
     /// The clusters of a fleet share their images.
     private let cache = SharedCache<Digest, ImageSummary>(limit: 4 << 20)
+    private let scans = SharedCache<Digest, ScanFindings>(limit: 64 << 20)
 
     public init(client: any ResourceClient, registry: any ContentSource) {
         self.client = client
@@ -57,6 +59,70 @@ public struct SoftwareChecker: Sendable {
             return software(target).findings(after: previous.map(software)).filter { seen.insert($0).inserted }
         }
         return (images.findings + ofSoftware, images.signers)
+    }
+
+    /// Adds the packages that a change replaces, and the vulnerabilities that it fixes.
+    func addPackages(
+        of target: ClusterRevision, after running: ClusterRevision, to check: inout ContentCheck
+    ) async throws {
+        let project = target.namespace
+        var changes: Set<String> = []
+        for pool in target.distinctPools(after: running) {
+            let sides = [running, target].map { $0.forPool(pool).imageFiles(for: .amd64) }
+            for images in [sides.map(\.system), sides.map(\.kubernetes)] where images[0] != images[1] {
+                guard let before = try await inventory(of: images[0] ?? "", in: project)?.versions,
+                    let after = try await inventory(of: images[1] ?? "", in: project)?.versions
+                else { continue }
+                for name in Set(before.keys).union(after.keys) where before[name] != after[name] {
+                    changes.insert("\(name): \(before[name] ?? "none") -> \(after[name] ?? "none")")
+                }
+            }
+        }
+        check.packageChanges =
+            changes.sorted().prefix(100).map { String($0.prefix(200)) }
+            + (changes.count > 100 ? ["and \(changes.count - 100) more"] : [])
+        guard let fixed = try await vulnerabilities(of: SoftwareSet(running), notIn: SoftwareSet(target), in: project)
+        else { return }
+        check.fixedCount = fixed.count
+        check.fixedVulnerabilities = fixed.first(30).map { "\($0.id) (\($0.severity.rawValue))" }
+    }
+
+    /// Returns `nil` if an image file that changes is not scanned.
+    private func vulnerabilities(
+        of old: SoftwareSet, notIn new: SoftwareSet, in project: String
+    ) async throws -> ScanFindings? {
+        guard old.images != new.images,
+            let report = try await client.find(ScanReport.self, namespace: project, name: ScanReport.objectName)
+        else { return nil }
+        let known = try await findings(of: Set(old.images + new.images), in: report)
+        guard Set(old.imageFiles).symmetricDifference(new.imageFiles).allSatisfy({ known[$0] != nil }) else {
+            return nil
+        }
+        // A container image that is not scanned may still have what its predecessor had.
+        let isComplete = Set(new.images).subtracting(old.images).allSatisfy { known[$0] != nil }
+        let sides = [isComplete ? old.images : old.imageFiles, new.images].map { images in
+            images.compactMap { known[$0] }.reduce(into: ScanFindings()) { $0.add($1) }
+        }
+        return sides[0].subtracting(sides[1])
+    }
+
+    /// Returns the findings of those images that a report covers. A blob that is lost or malformed covers nothing.
+    public func findings(of images: Set<String>, in report: ScanReport) async throws -> [String: ScanFindings] {
+        var found: [String: ScanFindings] = [:]
+        let repository = Repository.content(of: report.namespace)
+        for image in report.images where images.contains(image.name) {
+            guard let digest = Digest(image.findings.digest),
+                let size = try await registry.size(ofBlob: digest, in: repository), size <= 16 << 20
+            else { continue }
+            if scans[digest] == nil {
+                let bytes = try await registry.bytes(ofBlob: digest, in: repository, limit: 16 << 20)
+                if let parsed = ScanFindings(parsing: bytes) {
+                    scans.insert(parsed, bytes: 4 * bytes.count + 64, for: digest)
+                }
+            }
+            found[image.name] = scans[digest]
+        }
+        return found
     }
 
     /// Returns `nil` if the project lacks the image, or if it is not a valid image file.

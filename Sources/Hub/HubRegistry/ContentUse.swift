@@ -59,6 +59,16 @@ struct ContentUse {
         let unresolved = profiles.filter { !resolved.contains($0.key) }.values
         hasUnknown = (!unresolved.isEmpty, unresolved.contains { $0.hasMacros })
         try await addReplacedImages(in: registry)
+        try await addScans(client)
+    }
+
+    /// This comes last, so that the advisories of earlier days are collected.
+    private mutating func addScans(_ client: any ResourceClient) async throws {
+        for report in try await client.list(ScanReport.self, namespace: project) {
+            add(JSONValue(report.images.map { $0.findings.digest }), for: Unstructured(report))
+        }
+        guard let name = Advisories.name, let tag = name.tag, let mirror = name.mirror(in: project) else { return }
+        roots.tags[.init(tag, in: mirror)] = "ScanReport \(ScanReport.objectName)"
     }
 
     private mutating func addReplacedImages(in registry: Registry) async throws {
@@ -74,6 +84,7 @@ struct ContentUse {
     func keepsTag(in repository: Repository, isImageFile: Bool) -> Bool {
         let name = repository.description.split(separator: "/").dropFirst().first ?? ""
         if name == "packs" || repository == .bundles(of: project) || repository.patchedImage != nil { return false }
+        if repository == Advisories.name?.mirror(in: project) { return false }
         // Clusters use only the repositories that are named after a registry. The others, such as that of the
         // installers, are for users.
         guard name.contains(".") || name.hasPrefix("localhost") else { return true }

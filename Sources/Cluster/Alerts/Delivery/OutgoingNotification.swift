@@ -9,7 +9,7 @@ public struct OutgoingNotification: Sendable {
 
     private let content: ClusterNotification
     private let namespace: String
-    /// Empty for a test.
+    /// Empty for a test, and for an alert about the whole project.
     private let cluster: String
     private let time: Timestamp
     /// The same for every attempt, so that a receiver can recognize a repetition.
@@ -17,7 +17,8 @@ public struct OutgoingNotification: Sendable {
 
     public init(_ notification: ClusterNotification, of log: AlertLog) {
         content = notification
-        (namespace, cluster) = (log.namespace, log.name)
+        namespace = log.namespace
+        cluster = log.name == AlertLog.projectName ? "" : log.name
         time = notification.time ?? Timestamp(seconds: 0)
         // A hub that was restored from a backup uses sequences again.
         id = "\(log.uid).\(notification.sequence).\(time.microseconds / 1_000_000)"
@@ -40,6 +41,7 @@ public struct OutgoingNotification: Sendable {
 
     /// What to run next.
     private var command: String? {
+        if cluster.isEmpty, content.state == .firing { return "corbel profile outdated -n \(namespace)" }
         guard !cluster.isEmpty, content.state != .resolved else { return nil }
         let object = content.updateName.map { "clusterupdate \($0)" } ?? "edgecluster \(cluster)"
         return "corbel explain \(object) -n \(namespace)"

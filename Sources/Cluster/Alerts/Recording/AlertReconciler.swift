@@ -30,6 +30,7 @@ public struct AlertReconciler: Reconciler {
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
+        guard key.name != AlertLog.projectName else { return .done }
         let stored = snapshot.get(AlertLog.self, namespace: key.namespace, name: key.name)
         guard let cluster = snapshot.get(EdgeCluster.self, namespace: key.namespace, name: key.name),
             !cluster.isDeleting, !cluster.isMoving || cluster.move?.phase == .leaving

@@ -36,6 +36,27 @@ struct AlertRecorder {
         store(alerts)
     }
 
+    /// Keeps the one alert of a project's log, and announces it again for each vulnerability that is new.
+    ///
+    /// - Parameter vulnerabilities: The clusters that have each critical vulnerability with a fix.
+    mutating func record(vulnerabilities: [String: Set<String>]) {
+        let names = Array(vulnerabilities.keys.sorted(by: >).prefix(1000))
+        let new = Set(names).subtracting(log.vulnerabilities).sorted(by: >)
+        log.vulnerabilities = names
+        guard !names.isEmpty else { return resolveAll() }
+        var alert = log.alerts.first ?? ClusterAlert { $0.name = "CriticalVulnerability" }
+        guard !new.isEmpty || !alert.isFiring else { return }
+        let count = Set(vulnerabilities.values.joined()).count
+        let listed = (new + names.filter { !new.contains($0) }).prefix(10).joined(separator: ", ")
+        alert.severity = .critical
+        alert.since = alert.since ?? now
+        alert.message =
+            ("\(count) \(count == 1 ? "cluster has" : "clusters have") critical vulnerabilities with a fix: \(listed)"
+            + (names.count > 10 ? " and \(names.count - 10) more" : "")).asNotificationText
+        alert.notification = append(ClusterNotification(.firing, alert))
+        store([alert])
+    }
+
     mutating func resolveAll() {
         for alert in log.alerts { resolve(alert) }
         store([])

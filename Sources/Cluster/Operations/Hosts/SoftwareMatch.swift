@@ -41,10 +41,7 @@ public struct SoftwareMatch: Sendable, Hashable {
     public static func search(
         _ text: String, in project: String, at server: String, over http: any HTTPClient
     ) async throws -> Results {
-        let url = server + pathPrefix + PercentEncoding.encode(project) + "?search=" + PercentEncoding.encode(text)
-        let response = try await http.send(HTTPRequest("GET", url, timeout: .seconds(120)), limit: 64 << 20)
-        let json = (try? JSONValue(parsing: response.body)) ?? ["code": JSONValue(response.status)]
-        guard response.status == 200 else { throw StatusError(json: json) }
+        let json = try await request("search", text, in: project, at: server, over: http)
         var results = Results()
         results.matches = (json["items"]?.arrayValue ?? []).map {
             SoftwareMatch(
@@ -53,6 +50,17 @@ public struct SoftwareMatch: Sendable, Hashable {
         }
         (results.unlisted, results.isTruncated) = (json["unlisted"]?.stringList ?? [], json["truncated"] == true)
         return results
+    }
+
+    static func request(
+        _ parameter: String, _ text: String, in project: String, at server: String, over http: any HTTPClient
+    ) async throws -> JSONValue {
+        let url =
+            server + pathPrefix + PercentEncoding.encode(project) + "?\(parameter)=" + PercentEncoding.encode(text)
+        let response = try await http.send(HTTPRequest("GET", url, timeout: .seconds(120)), limit: 64 << 20)
+        let json = (try? JSONValue(parsing: response.body)) ?? ["code": JSONValue(response.status)]
+        guard response.status == 200 else { throw StatusError(json: json) }
+        return json
     }
 }
 

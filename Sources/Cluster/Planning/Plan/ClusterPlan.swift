@@ -80,10 +80,17 @@ public struct ClusterPlan: Sendable, Hashable {
         let download = images.downloadBytes.map { "\nDownload:\n    \(ByteCount.sentence(downloading: $0))\n" } ?? ""
         let taints = evictions.isEmpty ? "" : "\nEvictions:\n" + evictions.map { "    \($0)\n" }.joined()
         let sections = [
-            progress, plan.text, download, window, fallback, members, taints, hasChanges ? support : "", checks,
+            progress, plan.text, packages, download, window, fallback, members, taints, hasChanges ? support : "",
+            checks,
         ]
         return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
+    }
+
+    private var packages: String {
+        guard let check = preflight?.content, let fixes = check.fixes else { return "" }
+        let lines = check.packageChanges.map { "    \($0)\n" }.joined()
+        return (lines.isEmpty ? "" : "\nPackages:\n\(lines)") + "\nVulnerabilities:\n    \(fixes)\n"
     }
 
     private var requestedForecastText: String? {

@@ -218,7 +218,7 @@ public struct ImageMirror: Sendable {
     }
 
     /// Stores the blobs of an artifact that consists of one file.
-    private func upload(
+    func upload(
         _ path: String, files: any FileReader, as file: Descriptor, to repository: Repository, subject: String
     ) async throws {
         let report = uploadProgress(of: subject)

@@ -22,7 +22,10 @@ enum AlertPages {
             logs += try await context.list(AlertLog.self, in: project, fields: "status.firing!=0", limit: rowLimit)
         }
         let rows = ClusterAlert.all(in: logs).filter { $0.alert.isFiring }.map { log, alert -> [HTML] in
-            let link = HTML.link(ConsolePath.cluster(log) + "/alerts", log.name)
+            let link =
+                log.name == AlertLog.projectName
+                ? HTML.link(Section.patches.path, "All clusters")
+                : HTML.link(ConsolePath.cluster(log) + "/alerts", log.name)
             return [HTML([link, .detail(TenantName.shortName(log.namespace))])]
                 + cells(of: alert, in: log, now: context.now)
         }

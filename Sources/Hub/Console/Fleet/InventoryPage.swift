@@ -30,9 +30,7 @@ enum InventoryPage {
             let results = try await SoftwareMatch.search(text, in: project, at: PageContext.baseURL, over: context.http)
             (unlisted, isTruncated) = (unlisted + results.unlisted, isTruncated || results.isTruncated)
             rows += results.matches.map { match in
-                let links = match.clusters.prefix(linkLimit).map { HTML.link(ConsolePath.cluster(project, $0), $0) }
-                let more = match.clusters.count > linkLimit ? "and \(match.clusters.count - linkLimit) more" : ""
-                return [.code(match.name), HTML(text: match.source), .row { HTML(links + [.muted(more)]) }]
+                [.code(match.name), HTML(text: match.source), links(to: match.clusters, in: project, limit: linkLimit)]
             }
         }
         return .card("Software", subtitle: "The packages of OS images, and the container images of layers.") {
@@ -46,6 +44,12 @@ enum InventoryPage {
                     "An image of these clusters has no list of packages, and was not searched: \(names).", .warning)
             }
         }
+    }
+
+    static func links(to clusters: [String], in project: String, limit: Int) -> HTML {
+        let links = clusters.prefix(limit).map { HTML.link(ConsolePath.cluster(project, $0), $0) }
+        let more = clusters.count > limit ? "and \(clusters.count - limit) more" : ""
+        return .row { HTML(links + [.muted(more)]) }
     }
 
     private static func hardware(_ text: String, _ context: PageContext) async throws -> HTML {

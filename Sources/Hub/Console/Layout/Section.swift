@@ -5,6 +5,7 @@ enum Section: String, Sendable, CaseIterable {
     case fleet = "Fleet"
     case hosts = "Hosts"
     case inventory = "Inventory"
+    case patches = "Patches"
     case rollouts = "Rollouts"
     case alerts = "Alerts"
     case profiles = "Profiles"
@@ -24,6 +25,7 @@ enum Section: String, Sendable, CaseIterable {
         case .fleet: ConsolePath.root
         case .hosts: ConsolePath.hosts
         case .inventory: "/inventory"
+        case .patches: "/patches"
         case .rollouts: "/rollouts"
         case .alerts: "/alerts"
         case .profiles: ConsolePath.profiles
@@ -44,6 +46,7 @@ enum Section: String, Sendable, CaseIterable {
         case .fleet: .cluster
         case .hosts: .host
         case .inventory: .search
+        case .patches: .shield
         case .rollouts: .play
         case .alerts: .flag
         case .profiles: .layers

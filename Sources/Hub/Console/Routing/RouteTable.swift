@@ -10,7 +10,7 @@ struct RouteTable: Sendable {
     static let all: [Route] = [
         FleetRoutes.all, ClusterRoutes.all, UpdateRoutes.all, HostRoutes.all, ProfileRoutes.all, PackRoutes.all,
         SignInRoutes.all, SettingsRoutes.all, AuditRoutes.all, SystemRoutes.all, AlertPages.routes, [Theme.route],
-        RolloutPages.routes, WorkloadRoutes.all, HistoryPages.routes, InventoryPage.routes,
+        RolloutPages.routes, WorkloadRoutes.all, HistoryPages.routes, InventoryPage.routes, PatchesPage.routes,
         [StaticSite.documentationRoute, .get("/login") { _ in .redirect(ConsolePath.root) }],
     ].flatMap(\.self)
 

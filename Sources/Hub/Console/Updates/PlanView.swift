@@ -29,6 +29,7 @@ struct PlanView {
     var summary: HTML {
         var notices = findings.map(Self.notice(of:)) + plan.warnings.map { HTML.notice($0.message, .warning) }
         notices += plan.irreversible.map { HTML.notice($0, .warning, title: "Cannot be undone") }
+        if let steps = plan.laterSteps { notices.append(HTML.notice(steps, .neutral, title: "Several steps")) }
         if let downtime = plan.downtime { notices.append(HTML.notice(downtime, .warning, title: "Downtime")) }
         if let fallback { notices.append(HTML.notice(fallback, .neutral, title: "Fallback")) }
         if let endOfLife { notices.append(HTML.notice(endOfLife.sentence, endOfLife.hasPassed ? .warning : .neutral)) }
@@ -49,7 +50,18 @@ struct PlanView {
         if isCreation { return HTML([newLayers, newVariables, hosts]) }
         let variables = ChangeBlock.all(of: plan.variables).map(Self.diff(of:))
         let card = variables.isEmpty ? HTML() : HTML.card("Variables") { HTML.stack { HTML(variables) } }
-        return HTML(plan.layers.map(Self.card(of:)) + [settings, card, plan.impact.touchesHosts ? hosts : HTML()])
+        return HTML(
+            plan.layers.map(Self.card(of:)) + [packages, settings, card, plan.impact.touchesHosts ? hosts : HTML()])
+    }
+
+    private var packages: HTML {
+        guard let contentCheck, !contentCheck.packageChanges.isEmpty else { return HTML() }
+        return HTML.card("Packages") {
+            HTML.paragraph("Vulnerabilities: \(contentCheck.fixes ?? "").")
+            HTML.disclosure("Packages that change", isOpen: contentCheck.packageChanges.count <= 20) {
+                HTML.bullets(contentCheck.packageChanges)
+            }
+        }
     }
 
     private var settings: HTML {

@@ -10,7 +10,8 @@ enum Causes {
 
     /// Returns a link that leads to the cause of an alert as it is when the user follows the link.
     static func link(toCauseOf alert: ClusterAlert, in log: AlertLog) -> HTML {
-        link(ConsolePath.of(["clusters", log.namespace, log.name, "alerts", alert.name, "cause"]))
+        if log.name == AlertLog.projectName { return link(Section.patches.path) }
+        return link(ConsolePath.of(["clusters", log.namespace, log.name, "alerts", alert.name, "cause"]))
     }
 
     static func redirect(_ context: PageContext) async throws -> Outcome {

@@ -95,7 +95,7 @@ struct HubControllers: Sendable {
             + [
                 HostSystemReconciler(), HostSiteReconciler(fingerprintKey: resolver.fingerprintKey(of:)),
                 SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),
-                AgentHealthReconciler(), AlertReconciler(),
+                AgentHealthReconciler(), AlertReconciler(), VulnerabilityReconciler(),
             ]
     }
 

@@ -1,16 +1,20 @@
 import APIServer
+import ContentStore
 import CorbelAPI
 import Forecasts
 import Operations
+import Reports
 import ResourceClient
 
 /// Finds the clusters that run a package or a container image: `GET /software/v1alpha1/PROJECT?search=TEXT`.
+/// With `?patches=TEXT`, it returns the project's `PatchStatus` instead.
 ///
 /// It searches the revisions that clusters have last reported, so it also covers sites that are offline.
 struct SoftwareSearchHandler: RequestHandler {
     private static let matchLimit = 200
 
     let client: any ResourceClient
+    let registry: any ContentSource
     let images: SoftwareChecker
     let authorizer: any Authorizer
 
@@ -21,11 +25,47 @@ struct SoftwareSearchHandler: RequestHandler {
                 user: request.user, verb: "list", resource: ClusterRevision.definition.groupResource, subresource: "",
                 namespace: project, name: "")
             guard !project.isEmpty, await authorizer.allows(attributes) else { throw attributes.forbiddenError }
+            if request.method == "GET", let text = request.parameter("patches") {
+                return .document(.init(body: try await patchStatus(of: project, search: text).json.encoded))
+            }
             guard request.method == "GET", let text = request.parameter("search"), (2...200).contains(text.count) else {
                 throw StatusError(.badRequest, "search: must have 2 to 200 characters, such as \"openssl 3.0\"")
             }
             return .document(.init(body: try await search(text.replacing(":", with: " "), in: project).json.encoded))
         }
+    }
+
+    private func patchStatus(of project: String, search: String) async throws -> PatchStatus {
+        let report = try await client.find(ScanReport.self, namespace: project, name: ScanReport.objectName)
+        var input = PatchStatus.Input()
+        var pending: Set<String> = []
+        input.packs = try await client.list(Pack.self, namespace: project)
+        for cluster in try await client.list(EdgeCluster.self, namespace: project) {
+            let names = Set([cluster.currentRevision, cluster.latestRevision].compactMap(\.self))
+            for revision in try await client.find(ClusterRevision.self, namespace: project, names: names.sorted()) {
+                if revision.name == cluster.currentRevision {
+                    input.sets[SoftwareSet(revision), default: []].append(cluster.name)
+                } else {
+                    pending.formUnion(revision.allImages)
+                }
+            }
+        }
+        let profiles = try await client.list(ClusterProfile.self, namespace: project)
+        for profile in Set(profiles.map { $0.profileName }).compactMap({ profiles.newest($0) }) {
+            input.sets[SoftwareSet(profile, packs: input.packs), default: []] += []
+        }
+        for image in Set(input.sets.keys.flatMap(\.imageFiles)) {
+            input.inventories[image] = try await images.inventory(of: image, in: project)
+        }
+        if let report {
+            input.findings = try await images.findings(of: Set(input.sets.keys.flatMap(\.images)), in: report)
+        }
+        input.releases = try await ReleaseIndex(report, for: profiles, in: project, client: client, registry: registry)
+        var status = PatchStatus(input, search: search, limit: Self.matchLimit)
+        status.releasesTime = report?.releasesTime
+        status.databaseTime = report?.databaseTime
+        status.images = pending.union(status.images).sorted()
+        return status
     }
 
     private func search(_ text: String, in project: String) async throws -> SoftwareMatch.Results {

@@ -91,7 +91,8 @@ struct HubAPI: Sendable {
             [hub] in try await hub.description(for: $0)
         }
         let software = SoftwareSearchHandler(
-            client: hub.client, images: SoftwareChecker(client: hub.client, registry: hub.registry),
+            client: hub.client, registry: hub.registry,
+            images: SoftwareChecker(client: hub.client, registry: hub.registry),
             authorizer: authorizer)
         let inner = PathRouter([
             "/": objects, RegistryHandler.pathPrefix: registry, PlanningClient.pathPrefix: planning,

@@ -161,6 +161,8 @@ struct SharingSync: Sendable {
         let present = Set(try await registry.manifests(in: project).map { "\($0.repository)@\($0.digest)" })
         for (origin, manifests) in Dictionary(grouping: try await registry.manifests(in: source), by: \.repository) {
             let path = origin.description.dropFirst(source.count + 1)
+            // Each project scans for itself, and this artifact changes every day.
+            if origin == Advisories.name?.mirror(in: source) { continue }
             // Images are in repositories that are named after a registry.
             let isImage = path.prefix { $0 != "/" }.contains(".") || path.hasPrefix("localhost")
             guard isImage || origin == .installers(of: source), let target = Repository("\(project)/\(path)") else {

@@ -2,7 +2,7 @@ extension APIRequest {
     /// The first segments of the console's paths, and that of the local UI's.
     private static let consoleSegments: Set<Substring> = [
         "alerts", "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "rollouts", "session",
-        "settings", "setup", "system", "updates", "docs", "login", "host", "inventory",
+        "settings", "setup", "system", "updates", "docs", "login", "host", "inventory", "patches",
     ]
 
     /// Returns whether an authority is that of a site's web service: its first label is `svc-` and 24 more characters.

@@ -23,7 +23,10 @@ struct ApprovalPreview: Sendable {
         let title =
             "\(update.name): \(update.plan.impact.rawValue)" + (hosts.isEmpty ? "" : "; hosts in order: \(hosts)")
         let settings = plan.settings.map { "  \($0.path): \($0.impact.rawValue), rule \($0.ruleID)" }
-        return [title] + layers + settings + sentences("restarts", plan.restarts)
+        let check = update.forecast?.contentCheck ?? ContentCheck()
+        let changes = layers + settings + sentences("package", check.packageChanges)
+        return [title] + sentences("steps", [plan.laterSteps].compactMap(\.self)) + changes
+            + sentences("vulnerabilities", [check.fixes].compactMap(\.self)) + sentences("restarts", plan.restarts)
             + sentences("look closely", plan.highlights) + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))
             + sentences("when", [ignoresWindows ? nil : findings.window].compactMap(\.self))

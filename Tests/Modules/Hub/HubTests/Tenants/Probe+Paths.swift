@@ -46,7 +46,7 @@ extension Probe {
                 isPage: true)
         }
         let lists = [
-            "/", "/hosts", "/registration", "/profiles", "/packs", "/alerts/receivers", "/rollouts",
+            "/", "/hosts", "/registration", "/profiles", "/packs", "/alerts/receivers", "/rollouts", "/patches",
             "/rollouts/quarantine",
         ]
         let settings = ["projects", "users", "teams", "roles", "api-keys", "sessions", "registries", "account"]

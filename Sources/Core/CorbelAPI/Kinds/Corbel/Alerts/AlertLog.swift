@@ -14,6 +14,8 @@ public struct AlertLog: TypedResource, JSONView {
             "status.clusterLabels", "The labels of the cluster, by which receivers select it.", .omitEmpty)
         public let announcedUpdates = Field<[String: String]>(
             "status.updates", "The last event of each ClusterUpdate, with its attempt.", .omitEmpty)
+        public let vulnerabilities = Field<[String]>(
+            "status.vulnerabilities", "In the log of the project, the vulnerabilities of its alert.", .omitEmpty)
         public let delivered = Field<[String: Int]>(
             "status.delivered", "The sequence of the last notification that each receiver accepted, by its UID.",
             .omitEmpty)
@@ -28,6 +30,8 @@ public struct AlertLog: TypedResource, JSONView {
         schema: schema("The alerts and the latest notifications of the cluster of the same name. The hub writes it."),
         columns: [.init("Firing", field: fields.firingCount), .age], selectableFields: [fields.firingCount.path])
 
+    /// The name of the log for alerts about a whole project. No cluster can have it.
+    public static let projectName = "all.clusters"
     /// The number of notifications that a log keeps.
     public static let capacity = 32
     /// How long the hub tries to deliver a notification, unless its alert is still firing.

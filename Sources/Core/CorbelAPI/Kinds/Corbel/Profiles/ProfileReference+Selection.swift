@@ -12,3 +12,14 @@ extension ProfileReference {
         return named.first { $0.version == newest?.description }
     }
 }
+
+extension [ClusterProfile] {
+    /// Returns the highest version of a profile. A pre-release counts only if there is no release.
+    public func newest(_ name: String) -> ClusterProfile? {
+        let all = filter { $0.profileName == name || $0.name == name }.compactMap { profile in
+            SemanticVersion(profile.version).map { (profile: profile, version: $0) }
+        }
+        let releases = all.filter { $0.version.prerelease.isEmpty }
+        return (releases.isEmpty ? all : releases).max { $0.version < $1.version }?.profile
+    }
+}
