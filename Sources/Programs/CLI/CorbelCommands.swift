@@ -23,7 +23,7 @@ public enum CorbelCommands {
             subcommands: [Host.self, Inventory.self, InstallerCommand.self, Token.self, AgentModeCommand.self]),
         CommandGroup(
             name: "Content",
-            subcommands: [ProfileCommand.self, PackCommand.self, ImageCommand.self, BundleCommand.self]),
+            subcommands: [ProfileCommand.self, PackCommand.self, ImageCommand.self, BundleCommand.self, Scan.self]),
         CommandGroup(
             name: "Access",
             subcommands: [

@@ -13,6 +13,10 @@ public struct BundleRequest: Sendable {
     private let clusterNames: [String]
     private let platforms: [String]
     private let namespace: String
+    /// A profile to include that the hub does not have yet.
+    public var draft: ClusterProfile?
+    /// The minor version of Kubernetes from which clusters have to reach the profiles, with the packs between.
+    public var oldestMinor: Int?
 
     /// - Parameters:
     ///   - profiles: `NAME` or `NAME:VERSION`. They are rendered together, with the defaults of their variables.
@@ -32,6 +36,7 @@ public struct BundleRequest: Sendable {
     ) async throws -> (contents: BundleContents, revisions: [ClusterRevision]) {
         var catalog = try await ProfileCatalog(in: namespace, of: client)
         var profiles = Set(try profileNames.map(catalog.profile)).sorted { $0.name < $1.name }
+        if let draft { profiles.append(draft) }
         let samples = try SampleCluster.all(for: profiles, in: namespace)
         let unset = SampleCluster.unsetVariables(of: profiles).joined(separator: ", ")
         if !unset.isEmpty {
@@ -44,13 +49,18 @@ public struct BundleRequest: Sendable {
             targets.append((cluster, own))
             profiles += own.filter { !profiles.contains($0) }
         }
+        var steps: [Pack] = []
         var revisions: [ClusterRevision] = []
         for (cluster, own) in targets {
+            if let oldestMinor, let route = try catalog.route(from: oldestMinor, to: own) {
+                steps += route.packs
+                revisions += route.revisions
+            }
             let request = try await request(for: cluster, profiles: own, catalog, client)
             revisions.append(try Self.revision(try await planning.resolve(request)))
             catalog.packs += try await planning.importedPacks(request)
         }
-        let packs = try catalog.packs(of: profiles)
+        let packs = Set(try catalog.packs(of: profiles) + steps).sorted { $0.name < $1.name }
         let contents = BundleContents(
             packs: packs.map { Pack(json: $0.json.portable) },
             profiles: profiles.map { ClusterProfile(json: $0.json.portable) }, platforms: platforms)

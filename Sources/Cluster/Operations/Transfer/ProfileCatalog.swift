@@ -1,6 +1,7 @@
 public import CorbelAPI
 import Reports
 public import ResourceClient
+import Revisions
 
 /// The profiles and packs of a project, as they are written for another hub.
 struct ProfileCatalog {
@@ -70,6 +71,38 @@ struct ProfileCatalog {
             return pack
         }
         return Set(found).sorted { $0.name < $1.name }
+    }
+
+    /// Returns the newest Kubernetes pack of each minor version between one and that of the profiles, and revisions
+    /// that have only the images of these steps and of those for etcd.
+    func route(from minor: Int, to profiles: [ClusterProfile]) throws -> (packs: [Pack], revisions: [ClusterRevision])?
+    {
+        guard let target = profiles.flatMap(\.layers).first(where: { $0.type == .k8s })?.pack.flatMap(pack),
+            let version = SemanticVersion(target.version), minor < version.minor
+        else { return nil }
+        let steps = try (minor + 1..<version.minor).map { step in
+            if let pack = packs.newest(target.packName, in: "1.\(step)") { return pack }
+            throw UserFacingError(
+                "there is no pack \(target.packName) for Kubernetes 1.\(step)",
+                hint: "build it with `corbel profile upgrade NAME --kubernetes-from 1.\(minor)`")
+        }
+        // kubeadm has had etcd 3.6 since Kubernetes 1.34.
+        var etcd = packs.newest(target.packName, in: "1.\(minor)")?.etcdVersion?.series ?? (minor < 34 ? "3.5" : "3.6")
+        let revisions = (steps + [target]).map { pack in
+            var layer = RevisionLayer(profile: "", name: "k8s", type: .k8s)
+            layer.images = pack == target ? [] : pack.images.filter { !pack.includedImages.contains($0) }
+            if let series = pack.etcdVersion?.series, series != etcd {
+                layer.images +=
+                    KubernetesRelease.etcdPrerequisites[series].map { ["registry.k8s.io/etcd:\($0)-0"] } ?? []
+                etcd = series
+            }
+            var revision = ClusterRevision(json: [:])
+            revision.osImage = AgentMode.systemURI
+            revision.kubernetesImage = pack.imageFile
+            revision.layers = [layer]
+            return revision
+        }
+        return (steps, revisions)
     }
 
     func pack(_ reference: PackReference) -> Pack? {

@@ -71,11 +71,23 @@ struct BundleCommand: ParsableCommand {
             help: ArgumentHelp("An earlier bundle whose blobs to leave out.", valueName: "file"), completion: .file())
         var since: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "Add the steps for clusters that still run this version of Kubernetes, such as 1.33.",
+                valueName: "version"),
+            transform: SeriesArgument.init)
+        var kubernetesFrom: SeriesArgument?
+
+        @Flag(help: "Add the list of releases and the scanner's database, as `corbel scan` has last stored them.")
+        var advisories = false
+
         @Option(name: .customLong("platform"), help: "A platform of the hosts. May be repeated.")
         var platforms = [ImageCommand.defaultPlatform]
 
         func validate() throws {
-            guard !(profiles + clusters).isEmpty else { throw ValidationError("pass --profile or --cluster") }
+            guard !(profiles + clusters).isEmpty || advisories else {
+                throw ValidationError("pass --profile, --cluster or --advisories")
+            }
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
@@ -87,8 +99,9 @@ struct BundleCommand: ParsableCommand {
             }
             let base = if let since { try await context.bundle(since, publicKey: nil) } else { AirGapBundle?.none }
             try await context.connected(options) { connection in
-                let request = BundleRequest(
+                var request = BundleRequest(
                     profiles: profiles, clusters: clusters, platforms: platforms, namespace: connection.namespace)
+                request.oldestMinor = kubernetesFrom?.minor
                 context.progress.event("rendering the profiles")
                 let client = try await connection.discovering().client
                 let (contents, revisions) = try await request.resolve(with: client, planning: connection.planning) {
@@ -102,6 +115,7 @@ struct BundleCommand: ParsableCommand {
                         context.progress.event($0)
                     }
                     for name in installers { images.append(try await mirror.installer(name)) }
+                    if advisories { images.append(try await mirror.advisories()) }
                     try await BundleWriter(mirror: mirror, files: context.files, signer: signer, time: context.time)
                         .write(contents, images: images, since: base, to: context.absolute(file))
                 }

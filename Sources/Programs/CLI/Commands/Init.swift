@@ -7,7 +7,6 @@ import EffectsLinux
 import Glibc
 import ImageBuilder
 import KubeClient
-import Kubeconfig
 import Operations
 import PKI
 import Planning
@@ -83,7 +82,7 @@ struct Init: TerminalCommand {
             context.progress.event("hosts will trust the key in \(file), whose ID is \(key.keyID)")
         } else {
             // Missing tools are reported before the hub's service is changed.
-            try await script(["--check"], options, context)
+            try await script(context).run(["check", "init"])
         }
         var options = options
         if let hubName {
@@ -97,33 +96,25 @@ struct Init: TerminalCommand {
                 guard try await !context.push(starter.bundle, named: from, to: connection).hasFailed else { return 1 }
                 try await connection.client.addImageKey(try starter.key.pem.text, to: connection.namespace)
             } else {
-                var options = selected
-                // The script runs in another directory, where a relative path would lead to another hub.
-                options.kubeconfig = try await context.kubeconfigs.load(selected.kubeconfig).context(selected.context)
-                    .file
-                (options.namespace, options.context) = (connection.namespace, connection.contextName)
-                try await script([], options, context)
+                var script = try await self.script(context)
+                try await script.use(connection, selected, context)
+                try await script.run(["init"])
+            }
+            // Only a hub that has reached upstream itself is known to have internet access.
+            if hubName != nil, from == nil, sources.mirrors.mirror == nil {
+                try await RequiredTools(commands: SubprocessRunner())
+                    .run("systemctl", ["enable", "--now", "corbel-scan.timer"])
             }
             try await showNextSteps(connection, context)
             return 0
         }
     }
 
-    private func script(_ arguments: [String], _ options: GlobalOptions, _ context: CommandContext) async throws {
-        var environment = context.environment.merging(sources.variables) { $1 }
-        environment["CORBEL"] = try CurrentExecutable.path()
-        environment["STARTER_POD_NETWORK"] = sources.podNetwork.map(context.absolute)
-        environment["STARTER_KUBERNETES_VALUES"] = sources.kubernetesValues.map(context.absolute)
-        environment["STARTER_PROJECT"] = options.namespace
-        environment["STARTER_CONTEXT"] = options.context
-        environment["STARTER_KUBECONFIG"] = options.kubeconfig.map(context.absolute)
-        let command = Command(
-            try await context.packagingDirectory() + "/starter/build", arguments, environment: environment,
-            timeout: .seconds(24 * 3600))
-        guard try await SubprocessRunner.interactive.run(command).isSuccess else {
-            throw UserFacingError(
-                "the starter content is not complete", hint: "correct the problem above, and run this command again")
-        }
+    private func script(_ context: CommandContext) async throws -> StarterScript {
+        var script = try await StarterScript("build", variables: sources.variables, context)
+        script.environment["STARTER_POD_NETWORK"] = sources.podNetwork.map(context.absolute)
+        script.environment["STARTER_KUBERNETES_VALUES"] = sources.kubernetesValues.map(context.absolute)
+        return script
     }
 
     private func startHub(named name: String, _ options: GlobalOptions, _ context: CommandContext) async throws {
@@ -218,35 +209,19 @@ struct StarterSources: ParsableArguments, Sendable {
     @Flag(help: "Also add the profile `monitoring`, with Prometheus, Alertmanager and Grafana.")
     var monitoring = false
 
-    @Option(
-        help: ArgumentHelp("A server that has https://HOST/PATH at URL/HOST/PATH, for all downloads.", valueName: "url")
-    )
-    var mirror: String?
-
-    @Option(
-        help: ArgumentHelp("A registry that has each container image at NAME/REGISTRY/REPOSITORY.", valueName: "name"))
-    var registryMirror: String?
-
-    @Option(help: ArgumentHelp("A server to use in place of http://deb.debian.org.", valueName: "url"))
-    var debianMirror: String?
+    @OptionGroup var mirrors: MirrorOptions
 
     /// The options that are set, as the script reads them.
     var variables: [String: String] {
         [
             "STARTER_KUBERNETES": kubernetesVersion, "STARTER_KUBERNETES_VALUES": kubernetesValues,
-            "STARTER_POD_NETWORK": podNetwork, "STARTER_MONITORING": monitoring ? "yes" : nil, "STARTER_MIRROR": mirror,
-            "STARTER_REGISTRY_MIRROR": registryMirror, "STARTER_DEBIAN_MIRROR": debianMirror,
-        ].compactMapValues(\.self)
+            "STARTER_POD_NETWORK": podNetwork, "STARTER_MONITORING": monitoring ? "yes" : nil,
+        ].compactMapValues(\.self).merging(mirrors.variables) { $1 }
     }
 
     func validate() throws {
         if let version = kubernetesVersion, version.wholeMatch(of: #/1\.\d+\.\d+/#) == nil {
             throw ValidationError("--kubernetes-version: \"\(version)\" is not a version such as 1.36.2")
-        }
-        for case (let option, let url?) in [("--mirror", mirror), ("--debian-mirror", debianMirror)]
-        where url.wholeMatch(of: #/(https?|file)://[^\s|@]+/#) == nil {
-            throw ValidationError(
-                "\(option): \"\(url)\" is not a URL without a password, such as https://mirror.example.com")
         }
     }
 }

@@ -4,9 +4,10 @@ import CorbelAPI
 /// `corbel profile`.
 struct ProfileCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "profile", abstract: "List and export cluster profiles, and set their version in many clusters.",
+        commandName: "profile",
+        abstract: "List, patch and export cluster profiles, and set their version in many clusters.",
         discussion: "To create or change a profile, use the console or `corbel apply`.\n  corbel profile list",
-        subcommands: [List.self, SetProfile.self, Export.self])
+        subcommands: [List.self, Outdated.self, UpgradeProfile.self, SetProfile.self, Export.self])
 
     struct List: TerminalCommand {
         static let configuration = CommandConfiguration(
