@@ -96,7 +96,7 @@ NEEDS.vm-worker := machines
 NEEDS.vm-encrypted := machines
 NEEDS.vm-control-plane := machines
 NEEDS.virtual-machines := browser machines
-NEEDS.vm-import := browser machines
+NEEDS.vm-import := browser machines s3
 NEEDS.quickstart := site
 NEEDS.packages := kubectl
 NEEDS.snapshots := s3
@@ -106,7 +106,7 @@ NEEDS.terraform := tofu
 NEEDS.fencing := redfish
 NEEDS.stateful-site := redfish
 NEEDS.fencing-leader := redfish
-$(foreach name,local-ui local-cluster local-operations appliance on-call,$(eval NEEDS.$(name) := browser))
+$(foreach name,local-ui local-cluster local-operations appliance on-call patch-day,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
     $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade%,$(SCENARIO)),previous-programs))

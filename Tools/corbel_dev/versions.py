@@ -32,7 +32,7 @@ class Versions:
     def checksum_url(self, name: str, url: str) -> str:
         """Returns where upstream publishes the checksum of one of these downloads."""
         directory, _, file = url.rpartition("/")
-        return f"{directory}/{self.defaults[name]['checksumFile'].format(file=file)}"
+        return f"{directory}/{self.defaults[name]['checksumFile'].format(file=file, version=self.version(name))}"
 
     def images(self, name: str) -> list[str]:
         return [image.format(version=self.version(name)) for image in self.defaults[name].get("images", [])]

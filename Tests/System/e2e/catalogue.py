@@ -17,6 +17,7 @@ SCENARIOS = {
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
     "bad-settings",
+    "catch-up",
     "certificate-renewal",
     "cis",
     "convergence",
@@ -26,6 +27,7 @@ ONLY_KUBEADM = {
     "kubernetes-conformance",
     "kubernetes-upgrade",
     "kubernetes-upgrade-broken",
+    "patch-day",
     "pool-settings",
     "quickstart",
     "reference-site",

@@ -45,7 +45,7 @@ def prepare(directory: Path, versions: Versions, packages: list[str]):
     _write_releases(files, versions)
     (files / "debian").symlink_to(_debian_archive(packages))
     (directory / "base").symlink_to(_base_image())
-    (directory / "registry").symlink_to(_registry())
+    (directory / "registry").symlink_to(programs.registry())
     roots.root("hub")
 
 
@@ -92,7 +92,7 @@ def _fill_registry(directory: Path, versions: Versions):
 
 
 def _write_releases(files: Path, versions: Versions):
-    for name in versions.defaults:
+    for name in versions.defaults.keys() - {"grype"}:
         for key, url in versions.files(name, ARCHITECTURE).items():
             source = programs.content(f"programs/{name.removesuffix('-tools')}-{versions.version(name)}")
             file = files / url.removeprefix("https://")
@@ -104,13 +104,6 @@ def _write_releases(files: Path, versions: Versions):
                 file.symlink_to(source / key)
             checksums = files / versions.checksum_url(name, url).removeprefix("https://")
             checksums.write_text(f"{sha256(file)}  {file.name}\n")
-
-
-def _registry() -> Path:
-    return cached(
-        CACHE / "programs/docker-registry",
-        lambda root: programs.unpack_debian("bookworm", ["docker-registry"], root, dependencies=False),
-    )
 
 
 def _debian_archive(others: list[str]) -> Path:

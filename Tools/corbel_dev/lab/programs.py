@@ -144,6 +144,29 @@ def helm() -> Path:
     return cached(CACHE / "programs" / f"helm-{HELM}", build)
 
 
+def grype() -> Path:
+    """Returns a directory with `grype`."""
+
+    def build(directory: Path):
+        if shutil.which("micromamba"):
+            _install_from_conda([f"grype=={PACKAGED['grype']['version']}"], ["grype"], directory)
+            return
+        url, archive = VERSIONS.files("grype", ARCHITECTURE)["archive"], directory / "archive"
+        download_verified(url, archive, VERSIONS.checksum_url("grype", url))
+        run("tar", "-xzf", archive, "-C", directory, "grype")
+        archive.unlink()
+
+    return cached(CACHE / "programs" / f"grype-{VERSIONS.version('grype')}", build)
+
+
+def registry() -> Path:
+    """Returns a root with `usr/bin/docker-registry`."""
+    return cached(
+        CACHE / "programs/docker-registry",
+        lambda root: unpack_debian("bookworm", ["docker-registry"], root, dependencies=False),
+    )
+
+
 def etcd() -> Path:
     """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12."""
 
@@ -227,7 +250,8 @@ def download_debian(
         for name in ["lists/partial", "archives/partial", "empty"]:
             (state / name).mkdir(parents=True)
         (state / "status").touch()
-        (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {DEBIAN_ARCHIVE} {suite} {components}\n")
+        archive = DEBIAN_ARCHIVE + ("-security" if suite.endswith("-security") else "")
+        (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {archive} {suite} {components}\n")
         settings = {
             "Dir::State": state,
             "Dir::State::status": state / "status",

@@ -10,7 +10,8 @@ extension PatchStatus {
     ///
     /// - Parameter search: Selects vulnerabilities by a part of their IDs or packages; empty for all.
     public init(of project: String, search: String = "", at server: String, over http: any HTTPClient) async throws {
-        self.init(json: try await SoftwareMatch.request("patches", search, in: project, at: server, over: http))
+        self.init(
+            json: try await SoftwareMatch.request(search, isForPatches: true, in: project, at: server, over: http))
     }
 }
 

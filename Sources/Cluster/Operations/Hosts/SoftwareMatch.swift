@@ -41,7 +41,7 @@ public struct SoftwareMatch: Sendable, Hashable {
     public static func search(
         _ text: String, in project: String, at server: String, over http: any HTTPClient
     ) async throws -> Results {
-        let json = try await request("search", text, in: project, at: server, over: http)
+        let json = try await request(text, isForPatches: false, in: project, at: server, over: http)
         var results = Results()
         results.matches = (json["items"]?.arrayValue ?? []).map {
             SoftwareMatch(
@@ -53,10 +53,11 @@ public struct SoftwareMatch: Sendable, Hashable {
     }
 
     static func request(
-        _ parameter: String, _ text: String, in project: String, at server: String, over http: any HTTPClient
+        _ text: String, isForPatches: Bool, in project: String, at server: String, over http: any HTTPClient
     ) async throws -> JSONValue {
         let url =
-            server + pathPrefix + PercentEncoding.encode(project) + "?\(parameter)=" + PercentEncoding.encode(text)
+            server + pathPrefix + PercentEncoding.encode(project) + "?patches=\(isForPatches)&search="
+            + PercentEncoding.encode(text)
         let response = try await http.send(HTTPRequest("GET", url, timeout: .seconds(120)), limit: 64 << 20)
         let json = (try? JSONValue(parsing: response.body)) ?? ["code": JSONValue(response.status)]
         guard response.status == 200 else { throw StatusError(json: json) }

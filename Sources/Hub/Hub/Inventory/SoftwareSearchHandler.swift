@@ -7,7 +7,7 @@ import Reports
 import ResourceClient
 
 /// Finds the clusters that run a package or a container image: `GET /software/v1alpha1/PROJECT?search=TEXT`.
-/// With `?patches=TEXT`, it returns the project's `PatchStatus` instead.
+/// With `&patches=true`, it returns the project's `PatchStatus` instead.
 ///
 /// It searches the revisions that clusters have last reported, so it also covers sites that are offline.
 struct SoftwareSearchHandler: RequestHandler {
@@ -25,7 +25,8 @@ struct SoftwareSearchHandler: RequestHandler {
                 user: request.user, verb: "list", resource: ClusterRevision.definition.groupResource, subresource: "",
                 namespace: project, name: "")
             guard !project.isEmpty, await authorizer.allows(attributes) else { throw attributes.forbiddenError }
-            if request.method == "GET", let text = request.parameter("patches") {
+            if request.method == "GET", request.parameter("patches") == "true" {
+                let text = request.parameter("search") ?? ""
                 return .document(.init(body: try await patchStatus(of: project, search: text).json.encoded))
             }
             guard request.method == "GET", let text = request.parameter("search"), (2...200).contains(text.count) else {

@@ -208,9 +208,25 @@ private enum SupportReference {
             "# Support matrix", introduction, table(header, SupportMatrix.rows.map(cells)), "## Kubernetes releases",
             "Plans show the end of life, and [check containerd and etcd](plans.md#versions-of-containerd-and-etcd).",
             table(["Kubernetes", "End of life", "Recommended containerd"], releases), "## Providers",
-            table(["Level", "Provider", "Its tests use"], providers),
+            table(["Level", "Provider", "Its tests use"], providers), "## Data and virtual machines",
+            table(["Level", "What", "Its tests use"], data),
         ]
     }
+
+    private static let data = [
+        [
+            "tested", "replicated storage",
+            "[Ceph 16 with ceph-csi and CephFS](../development/lab.md#ceph), without Rook",
+        ],
+        ["preview", "Rook, Longhorn, Portworx", "their CRDs"],
+        [
+            "tested", "backups of volumes",
+            "[restic, with local and CSI volumes](../development/lab.md#backups-of-volumes)",
+        ],
+        ["tested", "virtual machines", "[KubeVirt, CDI and Multus](../development/lab.md#kubevirt), without KVM"],
+        ["tested", "import of an OVA file", "virt-v2v, with a Debian guest"],
+        ["preview", "import from vCenter", "a server that does not respond"],
+    ]
 
     static func section(of defaults: JSONValue) -> [String] {
         let rows = (defaults.objectValue ?? [:]).sorted { $0.key < $1.key }.map { name, component -> [String] in

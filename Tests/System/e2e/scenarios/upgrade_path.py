@@ -92,7 +92,7 @@ def check_shortcut(test: Scenario):
     change = change_to(test, KUBERNETES_IMAGES[0])
     plan = test.lab.hub.attempt("plan", CLUSTER, "-f", "-", input=documents(change))
     text = " ".join((plan.stdout + plan.stderr).split())
-    test.check(f"the plan asks for etcd {ETCD} first", f"etcd must run {ETCD} or later" in text, text)
+    test.check(f"the plan's first step is etcd {ETCD}", f"1. etcd {ETCD} (the update below)" in text, text)
 
 
 def patch_etcd(test: Scenario, hosts: list[Host]):
