@@ -51,7 +51,10 @@ public struct VolumeRestorePlan: Sendable {
         }
         guard restore.volumes.contains(where: { $0.overwrite }) else { return }
         confirmation = options.target ?? name
-        consequences.append("The pods that use the data are deleted. Their controllers replace them once it is back.")
+        consequences.append(
+            options.isVirtualMachine
+                ? "The virtual machine is switched off until its data is back."
+                : "The pods that use the data are deleted. Their controllers replace them once it is back.")
     }
 
     private static func backups(for options: Options, among backups: [VolumeBackup]) throws -> [VolumeBackup] {

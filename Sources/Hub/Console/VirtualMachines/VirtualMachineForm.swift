@@ -127,6 +127,9 @@ enum VirtualMachineForm {
             }
             return .url(image)
         }
+        guard image.wholeMatch(of: #/(?i)[^:]*\.(img|iso|qcow2|raw|vmdk|gz|xz)/#) == nil else {
+            throw FormError("To upload a file, leave this empty: the next step asks for it.", field: "image")
+        }
         guard ImageReference(image) != nil else {
             throw FormError("Enter the name of a container image, or a URL that starts with https://.", field: "image")
         }

@@ -148,6 +148,16 @@ struct VolumeCommand: ParsableCommand {
         @Flag(help: "Only show the plan.")
         var dryRun = false
 
+        func validate() throws {
+            if let target, ClaimArgument(argument: "\(subject.namespace)/\(target)") == nil {
+                throw ValidationError("--to: \"\(target)\" may have only lower-case letters, digits, '-' and '.'")
+            }
+            if let overwrite, overwrite != target ?? subject.name {
+                throw ValidationError(
+                    "--overwrite: \"\(overwrite)\" is not what is restored; pass --overwrite \(target ?? subject.name)")
+            }
+        }
+
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
                 let site = try await connection.site(of: cluster, needsPolicy: true).client
@@ -164,6 +174,7 @@ struct VolumeCommand: ParsableCommand {
                 }
                 var restore = try await site.create(plan.restore, by: ObjectApplier.fieldManager)
                 guard !waiting.doesNotWait else { return context.report("created", restore, options.output) }
+                context.progress.event("the site restores it as the VolumeRestore \(restore.name)")
                 restore = try await context.poll(restore.key, at: site, waiting) { (restore: VolumeRestore) in
                     restore.isFinal ? nil : restore.message.isEmpty ? "waiting for its turn" : restore.message
                 }
@@ -208,7 +219,8 @@ struct ClaimArgument: ExpressibleByArgument, CustomStringConvertible, Sendable {
     fileprivate func backup(at site: KubeClient) async throws -> VolumeBackup {
         guard let backup = try await site.find(VolumeBackup(claim: name, in: namespace).key) else {
             throw UserFacingError(
-                "the claim \(self) is not backed up", hint: "it has to be bound, and selected by spec.backup.volumes")
+                "there is no claim \(self) that is backed up",
+                hint: "`corbel volume list CLUSTER` names the claims; spec.backup.volumes selects among the bound ones")
         }
         return VolumeBackup(backup)
     }
