@@ -102,7 +102,9 @@ public struct PatchStatus: NestedObject {
 
 extension PatchStatus.Input {
     fileprivate func components(of set: SoftwareSet) -> [PatchStatus.Component] {
-        var rows = set.layers.map { component(of: $0) }
+        // That an OS image has no newer build says nothing about its packages.
+        var rows = set.layers.map { (isSystem: $0.type == .os, row: component(of: $0)) }
+            .filter { !$0.isSystem || $0.row.patch != nil || $0.row.newest != nil }.map(\.row)
         for image in set.imageFiles {
             guard let inventory = inventories[image] else { continue }
             let isSystem = inventory.packageType != nil
@@ -115,7 +117,9 @@ extension PatchStatus.Input {
             if let agent = inventory.agent, !isSystem || !set.hasAgentImage {
                 var hub = ReleaseIndex([])
                 hub.add(["\(CorbelVersion.current)"], of: "corbel-agent")
-                own.append(component("corbel-agent", agent.version, among: hub))
+                var row = component("corbel-agent", agent.version, among: hub)
+                row.isKnown = true
+                own.append(row)
             }
             for var row in own {
                 row.profiles = set.layers.filter { $0.type == .os }.map(\.profile)

@@ -95,7 +95,9 @@ struct BundleCommand: ParsableCommand {
                 throw UserFacingError("\(name) exists already", hint: "name a new file, or remove this one first")
             }
             guard let signer = try await context.signer(key) else {
-                throw UserFacingError("there is no key to sign the bundle with", hint: "pass --key")
+                throw UserFacingError(
+                    "there is no key to sign the bundle with",
+                    hint: "pass --key; `openssl genpkey -algorithm ed25519 -out FILE` creates one")
             }
             let base = if let since { try await context.bundle(since, publicKey: nil) } else { AirGapBundle?.none }
             try await context.connected(options) { connection in

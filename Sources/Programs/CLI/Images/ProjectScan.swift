@@ -52,27 +52,39 @@ struct ProjectScan: Sendable {
     /// - Parameter further: The images of a profile that is about to be created.
     /// - Returns: `false` if there is no scanner or no database. The report then keeps its earlier findings.
     mutating func scan(further: [String] = []) async throws -> Bool {
-        let scanner = try await Grype(in: directory, script, context)
-        if let scanner {
-            let status = try await PatchStatus(
-                of: connection.namespace, at: connection.server, over: connection.httpClient)
-            let names = Set(status.images + further).sorted()
-            var images: [ScanReport.Image] = []
-            for (index, name) in names.prefix(ScanReport.imageLimit).enumerated() {
-                context.progress.event("[\(index + 1)/\(names.count)] scanning \(name.prefix { $0 != "@" })")
-                if let image = try await result(of: name, by: scanner) { images.append(image) }
+        try await store()
+        guard let scanner = try await Grype(in: directory, script, context) else { return false }
+        let status = try await PatchStatus(of: connection.namespace, at: connection.server, over: connection.httpClient)
+        let names = Set(status.images + further).sorted()
+        let kept = "\(directory)/results"
+        try await context.files.makeDirectory(kept, mode: 0o700)
+        var images: [ScanReport.Image] = []
+        for (index, name) in names.prefix(ScanReport.imageLimit).enumerated() {
+            context.progress.event("[\(index + 1)/\(names.count)] scanning \(name.prefix { $0 != "@" })")
+            // A scan that was interrupted has left the results that it had.
+            let key = [connection.server, connection.namespace, name, scanner.databaseTime?.rfc3339 ?? ""]
+            let file = "\(kept)/\(Digest(of: JSONValue(key).encoded).hexadecimal)"
+            if try await !context.files.exists(file), let output = try await output(for: name, by: scanner) {
+                try await context.files.writeDurably(file, output, mode: 0o600)
             }
-            report.images = images
-            report.databaseTime = scanner.databaseTime
-            report.scanTime = context.time.now
+            guard try await context.files.exists(file) else { continue }
+            images.append(try await result(of: name, try await context.files.read(file, limit: Grype.outputLimit)))
         }
+        report.images = images
+        report.databaseTime = scanner.databaseTime
+        report.scanTime = context.time.now
+        try await store()
+        try await context.files.remove(kept)
+        return true
+    }
+
+    private func store() async throws {
         var object = Unstructured(ScanReport(namespace: report.namespace, name: report.name))
         object.spec = report.spec.objectValue == nil ? [:] : report.spec
         _ = try await connection.discovering().client.apply(object, by: "corbel-scan", force: true)
-        return scanner != nil
     }
 
-    private func result(of name: String, by scanner: Grype) async throws -> ScanReport.Image? {
+    private func output(for name: String, by scanner: Grype) async throws -> [UInt8]? {
         let scratch = "\(directory)/image"
         try await context.files.remove(scratch)
         try await context.files.makeDirectory(scratch, mode: 0o700)
@@ -88,6 +100,10 @@ struct ProjectScan: Sendable {
             return nil
         }
         try await context.files.remove(scratch)
+        return output
+    }
+
+    private func result(of name: String, _ output: [UInt8]) async throws -> ScanReport.Image {
         guard let findings = ScanFindings(parsing: output) else {
             throw UserFacingError("Grype's output for \(name) is not as expected", hint: "use a current Grype")
         }
@@ -111,7 +127,7 @@ struct ProjectScan: Sendable {
 
 /// The scanner, with the database of a directory. It makes no request of its own.
 private struct Grype: Sendable {
-    private static let outputLimit = 16 << 20
+    static let outputLimit = 16 << 20
 
     private let program: String
     private let directory: String

@@ -48,7 +48,8 @@ def prepare(directory: Path):
         [old] = directory.glob(f"released/{update.parent.name}/*.deb")
         is_newer = subprocess.run(["dpkg", "--compare-versions", _version(old), "lt", _version(update)]).returncode == 0
         if is_newer and (tree / f"var/lib/dpkg/info/{update.parent.name}:amd64.list").exists():
-            run_program("dpkg", f"--root={tree}", "--install", old)
+            shutil.copy(old, tree / "old.deb")
+            run_program("chroot", tree, "sh", "-c", "dpkg --install old.deb && rm old.deb")
             found += _advisories(update)
     if not found:
         raise LabError(f"Debian has no security update of {', '.join(CANDIDATES)} now: add a package that has one")
