@@ -76,7 +76,7 @@ lint:
 	.build/python/bin/ruff check
 	.build/python/bin/ruff format --check
 	git grep --untracked --line-number --extended-regexp '^#(!.*\b(ba)?sh$$| shellcheck)' | sed -n 's/:1:#.*//p' | \
-	    xargs .build/python/bin/shellcheck --severity=warning
+	    xargs .build/python/bin/shellcheck --external-sources --severity=warning
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 
 workflows: install-workflows ## checks the workflows of GitHub Actions with actionlint

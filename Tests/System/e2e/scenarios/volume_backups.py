@@ -147,6 +147,7 @@ def back_up_without_hub(test: Scenario) -> str:
         f"the rate limit makes it take over {least:.0f} s", (took := time.monotonic() - start) > least, f"{took:.0f} s"
     )
     hub.start()
+    test.expect("the site connects again", lambda: (True, hub.corbel("volume", "list", CLUSTER, "default/files")))
     test.expect_green()
     before = bucket_bytes()
     for number in range(2):
