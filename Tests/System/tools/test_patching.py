@@ -50,6 +50,7 @@ def mirror(tmp_path) -> Path:
     advisories.write_database(tmp_path / "mirror", advisories.PUBLISHED)
     advisories.write_tags(tmp_path / "mirror", "kubernetes", [f"v{OLD}", f"v{NEW}", "v1.35.0-rc.0"])
     advisories.write_tags(tmp_path / "mirror", "containerd", ["v2.3.0", "v2.3.2", "v2.3.10-beta.0", "api/v2.3.11"])
+    advisories.write_tags(tmp_path / "mirror", "metallb", ["v0.15.2", "v0.15.3", "v0.16.0"])
     return tmp_path / "mirror"
 
 
@@ -58,6 +59,16 @@ def containerd(directory: Path, version: str):
     script = f"#!/bin/sh\necho containerd github.com/containerd/containerd/v2 v{version}\n"
     run("install", "-D", "/dev/stdin", directory / "containerd", input=script)
     shutil.copy(programs.runtime() / "containerd-shim-runc-v2", directory)
+
+
+def chart(directory: Path, version: str) -> Path:
+    """Returns the package of an empty chart with the name of one of the starter's."""
+    text = f"apiVersion: v2\nname: metallb\nversion: {version}\n"
+    run("install", "-D", "/dev/stdin", directory / "metallb/Chart.yaml", input=text)
+    text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: metallb}}\n"
+    run("install", "-D", "/dev/stdin", directory / "metallb/templates/settings.yaml", input=text)
+    run(programs.helm() / "helm", "package", "metallb", cwd=directory)
+    return directory / f"metallb-{version}.tgz"
 
 
 def add_profile(hub: Hub, directory: Path):
@@ -73,14 +84,16 @@ def add_profile(hub: Hub, directory: Path):
     hub.corbel("apply", "-f", PACKS / "bridge.yaml")
     containers.write_layout(directory / "bridge", containers.bridge_image())
     hub.corbel("image", "push", directory / "bridge", containers.BRIDGE_IMAGE)
+    hub.corbel("pack", "push", chart(directory, "0.15.2"), "--target-namespace=metallb-system")
     system = {"name": "own", "version": "1.0.0", "layer": "os", "values": "options: {system: {uri: NA}}"}
     layers = [
         {"name": "os", "type": "os", "pack": {"name": "own", "version": "1.0.0"}},
         {"name": "k8s", "type": "k8s", "pack": {"name": "edge-k8s", "version": OLD}},
         {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
+        {"name": "metallb", "type": "addon", "pack": {"name": "metallb", "version": "0.15.2"}},
     ]
     layers[1]["values"] = "metricsServer: {enabled: false} # not needed\n"
-    profile = {"profileName": "shop", "type": "infra", "version": "1.0.0", "layers": layers}
+    profile = {"profileName": "shop", "type": "full", "version": "1.0.0", "layers": layers}
     hub.apply(resource("Pack", "own-1.0.0", system), resource("ClusterProfile", "shop-1.0.0", profile))
 
 
@@ -150,13 +163,17 @@ def test_a_vulnerable_containerd_is_found_and_gets_a_build_of_its_own(start_hub,
     for version in [OLD, NEW]:
         publish(mirror, "kubernetes", version, programs.kubernetes(version))
         publish(mirror, "etcd", programs.kubeadm_images(version)["etcd"].split(":")[1][:-2], programs.etcd())
+    repository = f"oci://{registry}/{VERSIONS.chart('metallb').rpartition('/')[0]}"
+    run(programs.helm() / "helm", "push", "--plain-http", chart(tmp_path, "0.15.3"), repository)
     upgrade = ["profile", "upgrade", "shop", "--mirror", f"file://{mirror}", "--registry-mirror", registry]
     [archive] = mirror.glob("github.com/containerd/*/releases/download/*/*.tar.gz")
     whole = archive.read_bytes()
     archive.write_bytes(whole + b"changed")
     assert "does not have the checksum" in hub.attempt(*upgrade).stderr
     archive.write_bytes(whole)
-    assert f"edge-k8s {OLD} -> {OLD}+2" in hub.corbel(*upgrade)
+    changes = json.loads(hub.corbel(*upgrade, "-o", "json"))["changes"]
+    assert changes == [f"k8s: edge-k8s {OLD} -> {OLD}+2", "metallb: metallb 0.15.2 -> 0.15.3"]
+    assert "metallb-system" in hub.corbel("get", "pack", "metallb-0.15.3", "-o", "yaml")
     assert findings(hub, f"{OLD}_2") == set()
     assert "# not needed" in hub.corbel("get", "profile", "shop-1.0.1", "-o", "yaml")
     assert "is up to date" in hub.corbel(*upgrade)
