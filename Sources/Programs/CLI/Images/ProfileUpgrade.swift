@@ -48,6 +48,12 @@ struct ProfileUpgrade {
             // These become paths of this machine.
             throw UserFacingError("\"\(name)\" is not a valid name")
         }
+        let isForImages = command.kubernetesVersion != nil || command.from != nil || command.rebuild
+        guard profile.type != .addOn || !isForImages else {
+            throw UserFacingError(
+                "\(command.name) is an add-on profile, which has no OS image and no Kubernetes",
+                hint: "leave out --kubernetes-version, --from and --rebuild")
+        }
         guard let signer = try await context.signer(command.key), let cache = context.cacheDirectory else {
             throw UserFacingError("there is no key to sign the images with", hint: "pass --key")
         }
