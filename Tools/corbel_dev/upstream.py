@@ -70,7 +70,7 @@ def record(versions: Versions):
             versions.digests[url] = known.get(url) or _file_digest(url, versions.checksum_url(name, url))
         references = versions.images(name)
         if chart := versions.chart(name):
-            references += [chart] if "images" in component else [chart, *_chart_images(chart)]
+            references += [chart] if "images" in component else [chart, *programs.chart_images(f"oci://{chart}")]
         for reference in references:
             versions.digests[reference] = known.get(reference) or _manifest_digest(reference)
 
@@ -83,11 +83,6 @@ def _file_digest(url: str, checksums: str) -> str:
 
 def _manifest_digest(reference: str) -> str:
     return "sha256:" + hashlib.sha256(run("skopeo", "inspect", "--raw", f"docker://{reference}").encode()).hexdigest()
-
-
-def _chart_images(chart: str) -> list[str]:
-    objects = run(programs.helm() / "helm", "template", "--skip-tests", f"oci://{chart}")
-    return sorted(set(re.findall(r'(?:image: "?|(?:image|reloader)=)([\w.]+/[\w./-]+:[\w.-]+)', objects)))
 
 
 def unsupported(versions: Versions, today: date) -> list[str]:

@@ -3,7 +3,7 @@ FROM registry.opensuse.org/opensuse/leap:16.0
 RUN zypper --non-interactive update --no-recommends \
     && zypper --non-interactive install --no-recommends \
         systemd systemd-networkd systemd-resolved udev dbus-broker kmod util-linux e2fsprogs dosfstools shadow \
-        iproute2 findutils grep sed \
+        iproute2 findutils grep sed procps iputils less \
         util-linux-systemd ca-certificates ca-certificates-mozilla chrony curl logrotate pam pciutils smartmontools \
         containerd containerd-ctr runc cni-plugins iptables nftables conntrack-tools ethtool socat bind-utils \
         open-iscsi nvme-cli cryptsetup device-mapper lvm2 mdadm multipath-tools nfs-client nfs-kernel-server parted \

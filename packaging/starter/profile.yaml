@@ -94,7 +94,6 @@ spec:
       values: |
         charts:
           traefik:
-            image: {tag: v@traefik-proxy@}
             # One replica stays available while a host is updated.
             deployment:
               replicas: 2

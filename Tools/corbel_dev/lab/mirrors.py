@@ -81,14 +81,16 @@ def _responds(address: str) -> bool:
 def _fill_registry(directory: Path, versions: Versions):
     # skopeo takes a colon in a path for the start of a tag.
     link = directory / "layout"
-    for name in versions.defaults:
-        for image in versions.images(name):
-            link.symlink_to(directory / "base/layout" if name == "debian" else programs.content(f"images/{image}"))
-            run("skopeo", "copy", "--quiet", "--dest-tls-verify=false", f"oci:{link}", f"docker://{REGISTRY}/{image}")
-            link.unlink()
+    for name, component in versions.defaults.items():
+        images = versions.images(name)
         if chart := versions.chart(name):
             file = programs.content(f"packs/{name}-{versions.version(name)}.tgz")
             run(programs.helm() / "helm", "push", "--plain-http", file, f"oci://{REGISTRY}/{chart.rpartition('/')[0]}")
+            images = images if "images" in component else programs.chart_images(file)
+        for image in images:
+            link.symlink_to(directory / "base/layout" if name == "debian" else programs.content(f"images/{image}"))
+            run("skopeo", "copy", "--quiet", "--dest-tls-verify=false", f"oci:{link}", f"docker://{REGISTRY}/{image}")
+            link.unlink()
 
 
 def _write_releases(files: Path, versions: Versions):

@@ -8,6 +8,7 @@ import argparse
 import http.client
 import json
 import os
+import re
 import shutil
 import sys
 import tarfile
@@ -142,6 +143,12 @@ def helm() -> Path:
         archive.unlink()
 
     return cached(CACHE / "programs" / f"helm-{HELM}", build)
+
+
+def chart_images(chart: str | Path) -> list[str]:
+    """Returns the container images of a chart with its default values."""
+    objects = run(helm() / "helm", "template", "--skip-tests", chart)
+    return sorted(set(re.findall(r'(?:image: "?|(?:image|reloader)=)([\w.]+/[\w./-]+:[\w.-]+)', objects)))
 
 
 def grype() -> Path:

@@ -29,13 +29,21 @@ public struct MovedObjects: Sendable {
         }
     }
 
-    /// The packs of the profiles.
+    /// The packs of the profiles, and those of the minor versions of Kubernetes that the cluster has yet to pass.
     public var packs: [Pack] {
         let layers: [ProfileLayer] = profiles.flatMap { $0.layers }
         let used: [PackReference] = layers.compactMap { $0.pack }
-        return source.list(Pack.self, namespace: cluster.namespace).filter { pack in
-            used.contains { $0.name == pack.packName && $0.version == pack.version }
+        let all = source.list(Pack.self, namespace: cluster.namespace)
+        let named = all.filter { pack in used.contains { $0.name == pack.packName && $0.version == pack.version } }
+        guard let running = SemanticVersion(cluster.kubernetesVersion ?? "", allowingV: true) else { return named }
+        let steps = named.filter { $0.layer == .k8s }.flatMap { target -> [String] in
+            let minor = min(SemanticVersion(target.version)?.minor ?? 0, running.minor + 50)
+            return stride(from: running.minor + 1, to: minor, by: 1).compactMap {
+                all.newest(target.packName, in: "\(running.major).\($0)")?.name
+            }
         }
+        let names = Set(named.map(\.name) + steps)
+        return all.filter { names.contains($0.name) }
     }
 
     /// The names of all Secrets that move if they exist. They follow from the cluster and its hosts.
