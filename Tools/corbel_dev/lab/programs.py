@@ -148,7 +148,8 @@ def helm() -> Path:
 def chart_images(chart: str | Path) -> list[str]:
     """Returns the container images of a chart with its default values."""
     objects = run(helm() / "helm", "template", "--skip-tests", chart)
-    return sorted(set(re.findall(r'(?:image: "?|(?:image|reloader)=)([\w.]+/[\w./-]+:[\w.-]+)', objects)))
+    found = re.findall(r'(?:image: "?|(?:image|reloader)=)([\w.]+/[\w./-]+:[\w.-]+)', objects)
+    return sorted({re.sub(r"^docker\.io/(?=[^/]+$)", "docker.io/library/", image) for image in found})
 
 
 def grype() -> Path:
