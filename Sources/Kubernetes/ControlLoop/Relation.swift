@@ -12,12 +12,15 @@ public enum Relation: Sendable, Hashable, CaseIterable {
     case inputSecret
     /// The Secrets of an EdgeCluster that its site gets.
     case copiedSecret
+    /// From a SpecRevision to the UID of its profile or cluster.
+    case owner
 
     /// Returns the names in an object, possibly with repetitions.
     func names(in object: Unstructured, of kind: GroupKind) -> [String] {
         let edge = EdgeCluster(object)
         switch self {
         case .cluster, .clusterLabel: return clusterName(in: object, of: kind).map { [$0] } ?? []
+        case .owner: return kind == SpecRevision.groupKind ? object.ownerReferences.map(\.uid) : []
         case _ where kind != EdgeCluster.groupKind: return []
         case .host:
             let listed: [String] = edge.hostPools.flatMap { $0.hosts + $0.spares }
@@ -35,7 +38,7 @@ public enum Relation: Sendable, Hashable, CaseIterable {
     func finds(_ name: String, in object: Unstructured, of kind: GroupKind) -> Bool {
         switch self {
         case .cluster, .clusterLabel: clusterName(in: object, of: kind) == name
-        case .host, .inputSecret, .copiedSecret: names(in: object, of: kind).contains(name)
+        case .host, .inputSecret, .copiedSecret, .owner: names(in: object, of: kind).contains(name)
         }
     }
 

@@ -8,9 +8,9 @@ import CorbelAPI
 struct RecordedSchema: Equatable {
     typealias Attributes = [String: String]
 
-    /// The kinds whose specs agents act on, and the parts of those that only people read.
+    /// The kinds whose specs agents act on, and the parts of those that only people or the hub read.
     private static let instructions = ["EdgeCluster.", "ClusterRevision.", "ClusterUpdate.", "HostMachine."]
-    private static let informational = [" .spec.plan.", " .spec.forecast."]
+    private static let informational = [" .spec.plan.", " .spec.forecast.", " .spec.revert"]
 
     private var fields: [String: Attributes] = [:]
 

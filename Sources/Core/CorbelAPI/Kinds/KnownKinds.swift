@@ -19,7 +19,7 @@ extension ResourceRegistry {
     private static let tenantKinds: [ResourceDefinition] = [
         AlertLog.definition, AlertReceiver.definition, Tenant.definition, ClusterRestore.definition,
         FleetRollout.definition, ImageQuarantine.definition, ClusterTemplate.definition, Timeline.definition,
-        UsageHistory.definition, ScanReport.definition,
+        UsageHistory.definition, ScanReport.definition, SpecRevision.definition,
     ]
 
     /// The kinds that never leave a site.

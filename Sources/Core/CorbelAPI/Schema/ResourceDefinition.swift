@@ -44,6 +44,8 @@ public struct ResourceDefinition: Sendable, Hashable {
             case hostSystem
             /// The ready hosts of an EdgeCluster out of those that it requests, as `2/3`.
             case readyHosts
+            /// The health of an EdgeCluster, in the words of the console.
+            case clusterHealth
         }
 
         public var name: String

@@ -78,7 +78,7 @@ public struct DefaultRoles: Sendable {
     private static let serverWritten: Set<GroupResource> = [
         ClusterRevision.definition.groupResource, Event.definition.groupResource,
         Event.newerDefinition.groupResource, AlertLog.definition.groupResource, Timeline.definition.groupResource,
-        UsageHistory.definition.groupResource,
+        UsageHistory.definition.groupResource, SpecRevision.definition.groupResource,
     ]
 
     private static func sources(_ registry: ResourceRegistry) -> [ClusterRole] {
@@ -94,10 +94,14 @@ public struct DefaultRoles: Sendable {
         let log = PolicyRule(["get"], of: ["edgehosts/log"], in: [APIGroup.corbel])
         let pull = PolicyRule(["get"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
         let push = PolicyRule(["create", "delete"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
+        // An earlier text of a profile may have a password.
+        let forget = PolicyRule(["delete"], of: [SpecRevision.definition.groupResource.resource], in: [APIGroup.corbel])
         return [
             source("view", rules(readVerbs, visible, withStatus: true) + [namespaces, access(to: .view), pull]),
             // A user who writes a cluster's manifests and its hosts' user data is already its administrator.
-            source("edit", [secrets, access(to: .admin), push, log] + rules(writeVerbs, writable, withStatus: false)),
+            source(
+                "edit",
+                [secrets, access(to: .admin), push, log, forget] + rules(writeVerbs, writable, withStatus: false)),
             source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews, shellRule]),
             source("tenant-admin", tenantRules),
         ]

@@ -78,6 +78,7 @@ extension ResourceDefinition.PrinterColumn {
         case .firstOf(let fields, _):
             guard let field = fields.first else { return nil }
             path = jsonPath(field)
+        case .clusterHealth: path = ".status.health.level"
         case .count, .ratio, .seconds, .trueConditions, .joined, .subjects, .name, .reference, .ageOfFirst, .texts,
             .hostState, .hostSystem, .readyHosts:
             return nil

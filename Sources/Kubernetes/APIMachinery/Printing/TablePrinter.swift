@@ -103,6 +103,7 @@ public struct TablePrinter: Sendable {
             .string(texts.compactMap { first(of: $0, in: object)?.stringValue }.joined(separator: ", "))
         case .hostState: .string(EdgeHost(json: object.json).state.rawValue)
         case .hostSystem: EdgeHost(json: object.json).systemSummary.map { .string($0) } ?? .null
+        case .clusterHealth: .string(EdgeCluster(json: object.json).healthLabel)
         case .readyHosts: .string(readyHosts(of: EdgeCluster(json: object.json)))
         }
     }

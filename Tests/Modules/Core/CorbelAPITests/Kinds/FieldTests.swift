@@ -66,7 +66,7 @@ struct FieldTests {
         let status = try #require(EdgeCluster.definition.schema.properties["status"])
         let synced = EdgeCluster.paths(synced: .hubToSite) + EdgeCluster.paths(synced: .siteToHub)
         let unsynced = status.properties.keys.filter { !synced.contains(["status", $0]) }
-        #expect(unsynced.sorted() == ["conditions", "providerError", "usedApprovals", "waits"])
+        #expect(unsynced.sorted() == ["conditions", "keptOut", "providerError", "usedApprovals", "waits"])
         #expect(synced.allSatisfy { $0.count == 2 })
     }
 }

@@ -68,7 +68,7 @@ struct DefinitionTests {
             return place(["status", "conditions"]).holds(.array) && words.values.allSatisfy { place($0).isThere }
         case .joined(let paths): return column.type == "string" && paths.allSatisfy { place($0).holds(.string) }
         case .subjects: return column.type == "string" && place(["subjects"]).holds(.array)
-        case .name, .hostState, .hostSystem, .readyHosts: return column.type == "string"
+        case .name, .hostState, .hostSystem, .readyHosts, .clusterHealth: return column.type == "string"
         case .reference(let path): return column.type == "string" && place(path).holds(.object)
         case .ageOfFirst(let paths): return column.type == "string" && paths.allSatisfy { isMoment(place($0)) }
         case .firstOf(let paths, _): return paths.allSatisfy { place($0).isThere }

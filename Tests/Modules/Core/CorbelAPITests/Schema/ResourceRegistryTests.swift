@@ -38,7 +38,7 @@ struct ResourceRegistryTests {
         let accounts = ["APIKey", "IdentityProvider", "Session", "Team", "Tenant", "User"]
         let own = [
             "AlertLog", "AlertReceiver", "ClusterRestore", "ClusterTemplate", "FleetRollout", "ImageQuarantine",
-            "ScanReport", "Timeline", "UsageHistory",
+            "ScanReport", "SpecRevision", "Timeline", "UsageHistory",
         ]
         #expect(
             Set(hub.subtracting(site).map(\.kind))

@@ -64,10 +64,17 @@ public struct EdgeCluster: TypedResource, JSONView {
                     + "layerTimeout revertLayers fallbackAfter fallbackDowntime ignoreProbes timeZone timeZoneRule "
                     + "windows.days windows.start windows.duration",
                 because: "it governs updates"))
+        public let revertedEdits = Field<[RevertedEdit]>(
+            "spec.revertedEdits",
+            "The edits of profiles that stay out of this cluster, oldest first. Set by `corbel rollout revert`.",
+            .count(0...RevertedEdit.limit), .omitEmpty, .rolledOut)
         public let revert = Field<Revert?>(
             "spec.revert",
-            "Keeps a change from the cluster that is still in its inputs. Set by `corbel rollout revert`.",
-            .rolledOut)
+            "Keeps out a change of another input, such as a Secret. Set by `corbel rollout revert`.", .rolledOut)
+        public let revertApproval = Field<RevertApproval?>(
+            "spec.revertApproval",
+            "Approves the update to one revision, and aborts those before it. Set by `corbel rollout revert`.",
+            .immediate("revision downtime outsideWindows by", because: "it governs updates"))
         public let healthPolicy = Field<HealthPolicy>(
             "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty,
             .immediate(
@@ -119,6 +126,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let usedApprovals = Field<[String: String]>(
             "status.usedApprovals",
             "The approvals in `spec.update` that have been used, by field. A digest approves only once.", .omitEmpty)
+
+        public let keptOut = Field<[String]>(
+            "status.keptOut", "The reverted changes that are still in the cluster's profiles or settings.", .omitEmpty)
 
         public let providerError = Field<String?>(
             "status.providerError", "Why the hub cannot delete the machines of a cluster that is being deleted.")
@@ -275,7 +285,7 @@ public struct EdgeCluster: TypedResource, JSONView {
         categories: ["corbel"], schema: schema("A Kubernetes cluster at a site."),
         columns: [
             .init("Phase", field: fields.phase),
-            .init("Health", field: HealthStatus.fields.level, in: fields.health),
+            .init("Health", .clusterHealth, "Healthy, Degraded, Unhealthy or Unknown; at first, Progressing."),
             .init("Hosts", .readyHosts, "The ready hosts out of those that the pools request."),
             .init("Kubernetes", field: fields.kubernetesVersion),
             .init("Revision", field: fields.currentRevision),
@@ -299,6 +309,15 @@ public struct EdgeCluster: TypedResource, JSONView {
     /// Whether the site owns the cluster, as it does once the pivot is committed.
     public var isAtSite: Bool { self.owner == .site }
 
+    /// Whether the cluster has never reached the phase `Running`.
+    public var isProvisioning: Bool { [.pending, .provisioning, .pivoting].contains(self.phase) }
+
+    /// The health as users read it. A cluster that is being provisioned is not expected to be healthy yet.
+    public var healthLabel: String {
+        let level = self.health?.level ?? .unknown
+        return isProvisioning && level == .yellow ? "Progressing" : level.label
+    }
+
     /// The health according to the last report of the cluster's owner, even if the site is unreachable by now.
     public var lastKnownHealth: HealthStatus? { self.reportedHealth ?? self.health }
 }
@@ -315,22 +334,6 @@ public enum CertificateRenewalPolicy: String, CaseIterable, FieldValue {
     case automatic = "Automatic"
     /// Only when a user sets `spec.certificates.renewAfter`.
     case onRequest = "OnRequest"
-}
-
-/// A revert that a cluster's inputs do not express, such as that of an edit of a profile: `EdgeCluster.spec.revert`.
-///
-/// While the inputs resolve to the content `from`, the cluster requests the content `to` instead. Any other change of
-/// the inputs ends the revert.
-public struct Revert: NestedObject {
-    public final class Fields: Sendable {
-        public let from = Field<String>("from", "The digest of the content that is reverted.", .planDigest, .required)
-        public let to = Field<String>("to", "The digest of the revision that replaces it.", .planDigest, .required)
-    }
-
-    public static let fields = Fields()
-    public var json: JSONValue
-
-    public init(json: JSONValue) { self.json = json }
 }
 
 /// A profile that a cluster uses.

@@ -22,6 +22,16 @@ public struct HealthStatus: NestedObject {
         case red = "Red"
         /// Neither healthy nor failed: there is no current report.
         case unknown = "Unknown"
+
+        /// The name of the level in the console and in the output of commands.
+        public var label: String {
+            switch self {
+            case .green: "Healthy"
+            case .yellow: "Degraded"
+            case .red: "Unhealthy"
+            case .unknown: "Unknown"
+            }
+        }
     }
 
     /// One problem of a cluster.
@@ -31,6 +41,8 @@ public struct HealthStatus: NestedObject {
             public let reason = Field<Reason?>("reason", "The kind of problem.")
             public let message = Field<String>("message", "A human-readable message with details.")
             public let subject = Field<Subject?>("subject", "The host or the object at the site that has the problem.")
+            public let workload = Field<Subject?>("workload", "The Deployment or other workload of a pod.")
+            public let layer = Field<String?>("layer", "The layer that the subject or its workload belongs to.")
         }
 
         public static let fields = Fields()
@@ -47,9 +59,7 @@ public struct HealthStatus: NestedObject {
         /// Returns the finding with its subject: an object at the site, or an EdgeHost.
         public func about(_ key: ObjectKey) -> Finding {
             var finding = self
-            finding.subject = Subject {
-                ($0.group, $0.kind, $0.namespace, $0.name) = (key.kind.group, key.kind.kind, key.namespace, key.name)
-            }
+            finding.subject = Subject(key)
             return finding
         }
 
@@ -70,6 +80,14 @@ public struct HealthStatus: NestedObject {
         public var json: JSONValue
 
         public init(json: JSONValue) { self.json = json }
+
+        public init(_ key: ObjectKey) {
+            json = [:]
+            self.group = key.kind.group
+            self.kind = key.kind.kind
+            self.namespace = key.namespace
+            self.name = key.name
+        }
 
         public var key: ObjectKey {
             ObjectKey(GroupKind(self.group, self.kind), namespace: self.namespace, name: self.name)

@@ -26,13 +26,13 @@ public struct EdgeHost: TypedResource, JSONView {
             default: false, .immediate(because: "the host is drained within the disruption budget"))
         public let system = Field<HostSystem?>(
             "spec.os",
-            "The operating system that the host installs while it is no member of a cluster. The condition UpToDate "
+            "The operating system that the host installs while it is not a member of a cluster. The condition UpToDate "
                 + "shows the result.", .rolledOut)
         public let isRevoked = Field<Bool>(
             "spec.revoked", "Whether the host's certificates are refused.", default: false,
             .immediate(because: "it only gives or removes access"))
         public let bmc = Field<ManagementController?>(
-            "spec.bmc", "The management controller, through which a neighbour switches the host on and off.",
+            "spec.bmc", "The BMC, through which a neighbour switches the host on and off.",
             .immediate(
                 "address credentialsFrom.name disableCertificateVerification",
                 because: "it only gives or removes access"))

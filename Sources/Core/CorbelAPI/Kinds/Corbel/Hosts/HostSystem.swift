@@ -1,4 +1,4 @@
-/// The operating system of a host that is no member of a cluster: `EdgeHost.spec.os`.
+/// The operating system of a host that is not a member of a cluster: `EdgeHost.spec.os`.
 public struct HostSystem: NestedObject {
     public final class Fields: Sendable {
         public let pack = Field<String>("pack", "The name of an OS pack.", .dnsLabel, .required)

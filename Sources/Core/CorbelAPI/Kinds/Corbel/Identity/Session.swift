@@ -10,6 +10,11 @@ public struct Session: TypedResource, JSONView {
             "spec.providerUID", "The UID of its IdentityProvider, if it has one.", .omitEmpty)
         public let providerGroups = Field<[String]>(
             "spec.providerGroups", "The groups that the identity provider named at the sign-in.", .omitEmpty)
+        public let cluster = Field<String>(
+            "spec.cluster", "For the token of a kubeconfig: the only cluster that it reaches, as PROJECT/NAME.",
+            .omitEmpty)
+        public let isReadOnly = Field<Bool>(
+            "spec.readOnly", "Whether that token has at most the role view in the cluster.", .omitEmpty)
         public let source = Field<String>("spec.source", "The address that the sign-in came from.", .omitEmpty)
         public let userAgent = Field<String>("spec.userAgent", "The client that signed in.", .omitEmpty)
         public let expires = Field<Timestamp?>("spec.expires", "When the session ends at the latest.", .required)
@@ -33,6 +38,6 @@ public struct Session: TypedResource, JSONView {
 
     /// The time after the sign-in at which a session ends.
     public static let lifetime = Duration.seconds(12 * 3600)
-    /// The time without a request after which a session ends.
+    /// The time without a request after which a session ends, unless it is that of a kubeconfig.
     public static let idleTimeout = Duration.seconds(2 * 3600)
 }

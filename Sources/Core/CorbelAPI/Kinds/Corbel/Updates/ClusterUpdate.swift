@@ -61,6 +61,8 @@ public struct ClusterUpdate: TypedResource, JSONView {
                 + "approves it."),
         columns: [
             .init("Cluster", field: fields.clusterName),
+            .init("Title", field: PlanRecord.fields.title, in: fields.plan),
+            .init("Author", field: PlanRecord.fields.author, in: fields.plan),
             .init("Impact", field: PlanRecord.fields.impact, in: fields.plan),
             .init("Safe", field: ForecastRecord.fields.isSafe, in: fields.forecast),
             .init("Approved", field: UpdateApproval.fields.isApproved, in: fields.approval),
@@ -87,6 +89,17 @@ public struct ClusterUpdate: TypedResource, JSONView {
     ///
     /// Updates are named after their revisions, `<cluster>-<epoch>-<sequence>-<digest>`.
     public var order: (epoch: Int, sequence: Int) { ObjectName.order(ofRevision: self.toRevision) }
+
+    /// What the update changes, such as `Debian 13.1 → 13.2`. One from an earlier release has only its name.
+    public var title: String { self.plan.title ?? name }
+
+    /// The users whose changes have caused the update.
+    public var author: String? { self.plan.author }
+
+    /// The title in quotes, and the author, for a sentence.
+    public var citation: String {
+        (self.plan.title.map { "\"\($0)\"" } ?? name) + (self.author.map { " by \($0)" } ?? "")
+    }
 
     /// Whether a user has approved exactly the revision that the update leads to.
     public var isApproved: Bool {

@@ -171,7 +171,9 @@ public struct Finding: NestedObject {
         case notTested = "NotTested"
         /// `spec.revert` holds the cluster at an earlier revision.
         case reverted = "Reverted"
-        /// The change ends `spec.revert`.
+        /// `spec.revertedEdits` keeps an edit of a profile out.
+        case revertedEdit = "RevertedEdit"
+        /// The change brings back what `spec.revert` has kept out.
         case revertEnded = "RevertEnded"
 
         // Why an update has no forecast.

@@ -3,6 +3,8 @@
 public struct PlanRecord: NestedObject {
     public final class Fields: Sendable {
         public let clusterName = Field<String?>("cluster", "The name of the EdgeCluster.")
+        public let title = Field<String?>("title", "The main changes in a few words, such as `Debian 13.1 → 13.2`.")
+        public let author = Field<String?>("author", "The users whose changes have caused the update.")
         public let fromRevision = Field<String?>(
             "fromRevision", "The revision that the plan starts from; absent for a new cluster.")
         public let toRevision = Field<String>("toRevision", "The revision that the plan leads to.")

@@ -86,7 +86,7 @@ public struct HostTask: JSONView, FieldValue {
     /// The range of ``validateLimit`` in whole seconds.
     public static let validateLimitSeconds = 1...604_800
 
-    /// Whether the task changes the system or the site properties of a host that is no member of a cluster. Such a task
+    /// Whether the task changes the system or the site properties of a host that is in no cluster. Such a task
     /// has no fencing token, and needs no Kubernetes.
     public var isStandalone: Bool {
         (self.type == .repave || self.type == .reloadConfiguration) && self.parameters.isStandalone

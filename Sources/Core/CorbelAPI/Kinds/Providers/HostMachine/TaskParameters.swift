@@ -17,7 +17,7 @@ public struct TaskParameters: NestedObject {
             .omitEmpty)
         public let isStandalone = Field<Bool>(
             "standalone",
-            "Repave and ReloadConfiguration: whether the host is no member of a cluster, and the task is from its "
+            "Repave and ReloadConfiguration: whether the host is not a member of a cluster, and the task is from its "
                 + "EdgeHost.", .omitEmpty)
         public let site = Field<String?>("site", "A standalone ReloadConfiguration: the ID of the site properties.")
         public let isRepair = Field<Bool>(
