@@ -15,11 +15,14 @@ import Effects
 /// | `POST setupcodes`, `POST setups` | Creates a one-time code, and uses it. |
 /// | `PUT passwords/USER`, `DELETE lockouts/USER` | Sets a password, and lifts a lockout. |
 /// | `GET`, `PUT` and `DELETE secondfactors/USER` | Proposes a TOTP key, adds it, and removes it. |
+/// | `POST clustertokens` | Starts a session that reaches only one cluster, for a kubeconfig. |
 /// | `POST apikeys` | Creates an API key. |
 /// | `GET apikeys`, `DELETE apikeys/NAME`; the same for `sessions` | Lists and deletes them. |
 public enum AccountAPI {
     public static let group = "accounts.corbel.dev"
     public static let pathPrefix = "/apis/\(group)/"
+    /// Followed by `PROJECT/NAME`, it is the path of a cluster's Kubernetes API at the site gateway.
+    public static let clusterPrefix = "/sites/v1alpha1/clusters/"
 
     /// Returns the `otpauth` URI with which an authenticator app adds a key.
     public static func authenticatorURI(key: String, user: String, tenant: TenantName) -> String {

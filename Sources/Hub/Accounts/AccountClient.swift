@@ -63,6 +63,15 @@ public struct AccountClient: Sendable {
         return try IssuedToken(json: try await send("POST", "apikeys", nil, body))
     }
 
+    /// Starts a session that reaches only a cluster's Kubernetes API, through the hub. The caller needs a session.
+    public func createToken(for cluster: ObjectKey, isReadOnly: Bool, validity: Duration) async throws -> IssuedToken {
+        let body: JSONValue = [
+            "cluster": .string("\(cluster.namespace)/\(cluster.name)"), "readOnly": .bool(isReadOnly),
+            "validity": JSONValue(Int(validity.components.seconds)),
+        ]
+        return try IssuedToken(json: try await send("POST", "clustertokens", nil, body))
+    }
+
     /// Returns the caller's own API keys, which needs no role. A `ResourceClient` lists those of all users.
     public func apiKeys() async throws -> [APIKey] { try await items("apikeys").map(APIKey.init(json:)) }
 

@@ -23,14 +23,17 @@ public struct IssuedToken: Sendable, Hashable {
     /// Returns a kubeconfig that authenticates with the token.
     ///
     /// - Parameter caBundle: The CAs of the server as PEM; empty for those of the system.
-    public func kubeconfig(server: String, caBundle: [UInt8], user: String, namespace: String) -> JSONValue {
+    public func kubeconfig(
+        named name: String = "corbel", server: String, caBundle: [UInt8], user: String, namespace: String
+    ) -> JSONValue {
         var cluster: JSONValue = ["server": .string(server)]
         if !caBundle.isEmpty { cluster["certificate-authority-data"] = .string(Base64.encode(caBundle)) }
-        let context: JSONValue = ["cluster": "corbel", "user": .string(user), "namespace": .string(namespace)]
+        let context: JSONValue = ["cluster": .string(name), "user": .string(user), "namespace": .string(namespace)]
         let credentials: JSONValue = ["token": .string(token)]
         return [
-            "apiVersion": "v1", "kind": "Config", "current-context": "corbel",
-            "clusters": [["name": "corbel", "cluster": cluster]], "contexts": [["name": "corbel", "context": context]],
+            "apiVersion": "v1", "kind": "Config", "current-context": .string(name),
+            "clusters": [["name": .string(name), "cluster": cluster]],
+            "contexts": [["name": .string(name), "context": context]],
             "users": [["name": .string(user), "user": credentials]],
         ]
     }

@@ -31,7 +31,9 @@ public struct AuditHandler: RequestHandler {
     }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
-        let isMutating = RequestInfo(request).isMutating && !readOnlyPaths.contains(request.path)
+        // `kubectl exec` starts with a GET.
+        let isMutating =
+            RequestInfo(request).isMutating && !readOnlyPaths.contains(request.path) || request.header("upgrade") != nil
         if isMutating {
             do {
                 try await log.requireWritable()
@@ -76,7 +78,7 @@ public struct AuditHandler: RequestHandler {
     /// Whether a connection lets its user change a site. Its line is never omitted, like that of any other change.
     private static func runsCommands(_ request: APIRequest) -> Bool {
         let segments = request.path.split(separator: "/")
-        return segments.first == "sites" && !["log", "journal", "diagnosis"].contains(segments.last)
+        return segments.first == "sites" && !["log", "journal", "diagnosis", "processes"].contains(segments.last)
             || segments.starts(with: ["sites", "v1alpha1", "screens"])
     }
 

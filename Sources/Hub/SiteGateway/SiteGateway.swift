@@ -60,6 +60,9 @@ public struct SiteGateway: RequestHandler {
         if ["hosts", "pods", "screens"].contains(path[0]) { try SiteConnectionHandler.checkID(of: request) }
         func site() async throws -> Site { try await self.site(path[1], path[2], for: request) }
         switch (path[0], rest.count) {
+        case ("clusters", 1...) where request.header("upgrade") != nil:
+            return try await upgrade(request, to: rest, at: site())
+        case ("clusters", 1...) where request.isOpenEnded: return try await stream(request, to: rest, at: site())
         case ("clusters", 1...): return try await forward(request, to: rest, at: site())
         case ("hosts", 1) where isPost: return try await connect(request, to: rest[0], of: host)
         case ("recordings", 0...1) where request.method == "GET":
@@ -81,7 +84,8 @@ public struct SiteGateway: RequestHandler {
     /// Returns a site with the highest role that the request's user may have there.
     func site(_ namespace: String, _ name: String, for request: APIRequest) async throws -> Site {
         let key = EdgeCluster.key(namespace: namespace, name: name)
-        let isAdministrator = await refusal(Site.Role.admin.verb, "kubeconfig", of: key, for: request.user) == nil
+        let mayAdminister = await refusal(Site.Role.admin.verb, "kubeconfig", of: key, for: request.user) == nil
+        let isAdministrator = mayAdminister && !request.user.isReadOnly
         if !isAdministrator { try await require(Site.Role.view.verb, "kubeconfig", of: key, for: request.user) }
         return Site(
             cluster: EdgeCluster(try await client.get(key)), role: isAdministrator ? .admin : .view, origin: request)
@@ -127,6 +131,7 @@ struct Site: Sendable {
 
     func requireAdministrator() throws {
         guard role != .admin else { return }
+        if origin.user.isReadOnly { throw StatusError(.forbidden, "this kubeconfig is read-only") }
         throw StatusError(.forbidden, "you need the role edit in the project of \(cluster.name) for this")
     }
 }

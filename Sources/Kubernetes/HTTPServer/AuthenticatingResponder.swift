@@ -17,6 +17,13 @@ struct AuthenticatingResponder: Sendable {
             do {
                 // The credentials of a request for a site's web service are that service's.
                 if apiRequest.serviceTarget == nil { apiRequest.user = try await user(of: request) }
+                if let scope = apiRequest.user.scope {
+                    guard streamedBody == nil, apiRequest.cookies.isEmpty, apiRequest.impersonation == nil else {
+                        throw StatusError(.unauthorized, "the token is valid only for its cluster, and without --as")
+                    }
+                    // `kubectl get --raw` and `kubectl proxy` leave out the path of the server's URL.
+                    if !apiRequest.path.hasPrefix(scope + "/") { apiRequest.path = scope + apiRequest.path }
+                }
             } catch let error as StatusError where error.reason == .unauthorized {
                 return await handler.refuse(apiRequest, because: error)
             }

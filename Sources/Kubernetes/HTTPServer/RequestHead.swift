@@ -13,6 +13,8 @@ struct RequestHead: Sendable {
     var source: String
     /// The certificate presented by the client, DER.
     var certificate: [UInt8]?
+    /// Whether the client asks for another protocol, which only HTTP/1.1 allows.
+    var isUpgrade = false
 }
 
 extension RequestHead {
@@ -69,6 +71,9 @@ extension RequestHead {
             return request
         }
         request.cookies = cookies
+        if isUpgrade {
+            request.fields = fields.filter { APIRequest.upgradeFields.contains($0.name) }.map { ($0.name, $0.value) }
+        }
         for name in isForRegistry ? ["range", "content-range", "cache-control"] : ["range"] {
             if let value = fields.first(name: name) { request.fields.append((name, value)) }
         }

@@ -7,7 +7,7 @@ public enum GatewayPath {
     /// Returns the base of the paths of a site's Kubernetes API.
     public static func api(of cluster: ObjectKey) -> String { path("clusters", cluster, []) }
 
-    /// - Parameter service: `shell`, `journal`, `diagnosis`, `start`, `power`, `install` or `forget-key`.
+    /// - Parameter service: `shell`, `journal`, `diagnosis`, `processes`, `start`, `power`, `install` or `forget-key`.
     public static func host(_ host: ObjectKey, _ service: String) -> String { path("hosts", host, [service]) }
 
     /// Returns the path of the list of a host's recorded shells, or of one of them.

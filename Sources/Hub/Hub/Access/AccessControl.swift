@@ -67,7 +67,7 @@ struct AccessControl: Sendable {
     }
 
     /// Serves the requests about passwords, sessions and API keys.
-    var accounts: any RequestHandler { identities.accounts { try await authenticator.user(ofToken: $0) } }
+    var accounts: any RequestHandler { identities.accounts { try await authenticator.unscopedUser(ofToken: $0) } }
 
     private func aggregator(_ client: any ResourceClient) -> RoleAggregator {
         RoleAggregator(client: client, time: time, logger: logger)

@@ -20,7 +20,14 @@ struct HubAuthenticator: Authenticator {
         return .anonymous
     }
 
-    func user(ofToken text: String) async throws -> UserInfo {
+    /// Returns the user of a token that is presented for another purpose than to reach a cluster.
+    func unscopedUser(ofToken text: String) async throws -> UserInfo {
+        let user = try await user(ofToken: text)
+        guard user.scope == nil else { throw StatusError(.unauthorized, "the token is valid only for its cluster") }
+        return user
+    }
+
+    private func user(ofToken text: String) async throws -> UserInfo {
         if !tokens.knows(text), let user = try await identities.user(ofToken: text) { return user }
         let claims = try tokens.claims(of: text, at: time.now)
         return UserInfo(bearer: claims.subject, groups: claims.groups, tokenID: claims.id)

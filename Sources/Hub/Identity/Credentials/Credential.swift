@@ -33,7 +33,7 @@ extension Session: Credential {
     var holder: (name: String, uid: String) { (self.user, self.userUID) }
     var end: Timestamp? {
         guard let expires = self.expires, let active = self.lastUsed ?? creationTimestamp else { return nil }
-        return min(expires, active + Self.idleTimeout)
+        return self.cluster.isEmpty ? min(expires, active + Self.idleTimeout) : expires
     }
     var lastUse: Timestamp? {
         get { self.lastUsed }

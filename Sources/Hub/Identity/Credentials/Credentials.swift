@@ -48,14 +48,30 @@ struct Credentials: Sendable {
         return try await start(session, from: origin)
     }
 
+    /// Starts a session for the kubeconfig of one cluster, for the user of another session.
+    func startSession(
+        like parent: Session, cluster: String, isReadOnly: Bool, validity: Duration, from origin: Origin
+    ) async throws -> IssuedToken {
+        var session = Session(namespace: parent.namespace, name: "")
+        session.spec = parent.spec
+        session.ownerReferences = parent.ownerReferences
+        session.cluster = cluster
+        session.isReadOnly = isReadOnly
+        // Only a new sign-in shows that an identity provider still has the user.
+        let remainder = parent.issuer.isEmpty ? validity : (parent.expires ?? store.time.now) - store.time.now
+        return try await start(session, from: origin, lifetime: min(validity, remainder))
+    }
+
     /// Completes and stores a session that names its user. Ends that user's oldest sessions beyond the limit.
-    func start(_ session: Session, from origin: Origin) async throws -> IssuedToken {
+    func start(
+        _ session: Session, from origin: Origin, lifetime: Duration = Session.lifetime
+    ) async throws -> IssuedToken {
         let others = try await list(Session.self, of: session.holder, in: session.tenant)
         let newestFirst = others.sorted {
             ($0.expires ?? Timestamp(seconds: 0)) > ($1.expires ?? Timestamp(seconds: 0))
         }
         for oldest in newestFirst.dropFirst(Self.limit - 1) { try await store.delete(oldest) }
-        let expiry = store.time.now + Session.lifetime
+        let expiry = store.time.now + lifetime
         var session = session
         session.source = origin.source
         session.userAgent = String(repairing: origin.userAgent.utf8.prefix(200))
@@ -68,8 +84,13 @@ struct Credentials: Sendable {
         var object = object
         object.name = token.id.name
         let created = try await store.client.create(object, by: IdentityStore.manager)
-        try await store.hashes.write(token.digest, as: created.uid)
+        try await store.hashes.write(Self.digest(of: token, for: created), as: created.uid)
         return IssuedToken(name: created.name, token: token.text, expires: expiry)
+    }
+
+    /// A hub of 0.1.0 that shares the store would take a cluster's token for a whole session, if it could verify it.
+    private static func digest(of token: BearerToken, for object: any Credential) -> String {
+        ((object as? Session)?.cluster.isEmpty == false ? "cluster:" : "") + token.digest
     }
 
     // MARK: Authenticating
@@ -79,7 +100,8 @@ struct Credentials: Sendable {
     /// - Throws: `unauthorized` if the token is not valid.
     func user(of token: BearerToken) async throws -> UserInfo {
         guard let object = try await find(token.id, of: token.tenant),
-            try await store.hashes.find(object.uid)?.text == token.digest, let user = try await user(of: object)
+            try await store.hashes.find(object.uid)?.text == Self.digest(of: token, for: object),
+            let user = try await user(of: object)
         else { throw Self.refusal }
         await recordUse(of: object)
         return user
@@ -116,6 +138,10 @@ struct Credentials: Sendable {
             identity = try await store.identity(of: user)
         }
         identity?.extra = [CredentialID.extraKey: [CredentialID(Kind.credentialKind, name: object.name).description]]
+        if let session = object as? Session, !session.cluster.isEmpty {
+            identity?.scope = AccountAPI.clusterPrefix + session.cluster
+            identity?.isReadOnly = session.isReadOnly
+        }
         return identity
     }
 

@@ -30,6 +30,7 @@ struct AccountHandler: RequestHandler {
         switch (request.method, request.resource) {
         case ("POST", "setupcodes"): return try await createSetupCode(request).json
         case ("POST", "apikeys"): return try await createKey(request).json
+        case ("POST", "clustertokens"): return try await createClusterToken(request).json
         case ("GET", "apikeys"): return try await list(APIKey.self, request)
         case ("GET", "sessions"): return try await list(Session.self, request)
         case ("GET", "secondfactors"): return try await secondFactor(request)
@@ -140,6 +141,23 @@ struct AccountHandler: RequestHandler {
         }
         let user = try await otherUser(name, request, needs: "create", APIKey.self)
         return try await credentials.createKey(of: user, purpose: request["purpose"], validity: validity)
+    }
+
+    /// The token grants nothing by itself: the gateway checks its user's role with each request.
+    private func createClusterToken(_ request: AccountRequest) async throws -> IssuedToken {
+        guard let name = request.session, let parent = try await store.find(Session.self, name, of: request.tenant),
+            let holder = request.holder, parent.holder == holder
+        else { throw StatusError(.forbidden, "this needs a sign-in with a password or with single sign-on") }
+        let validity = Duration.seconds(request.body["validity"]?.intValue ?? 0)
+        guard validity > .zero, validity <= .seconds(86_400) else {
+            throw StatusError(FieldError(.invalid, "validity", "must be between one second and 24 hours"))
+        }
+        guard request["cluster"].wholeMatch(of: #/[a-z0-9-]{1,63}/[a-z0-9-]{1,63}/#) != nil else {
+            throw StatusError(FieldError(.invalid, "cluster", "must be PROJECT/NAME"))
+        }
+        return try await credentials.startSession(
+            like: parent, cluster: request["cluster"], isReadOnly: request.body["readOnly"] == true, validity: validity,
+            from: request.origin)
     }
 
     private func list<Kind: Credential>(_: Kind.Type, _ request: AccountRequest) async throws -> JSONValue {

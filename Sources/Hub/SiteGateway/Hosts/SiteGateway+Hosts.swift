@@ -20,7 +20,7 @@ extension SiteGateway {
         let (verb, subresource) =
             switch service {
             case .shell: ("create", "shell")
-            case .journal, .diagnosis: ("get", "log")
+            case .journal, .diagnosis, .processes: ("get", "log")
             case .start, .power, .install: ("patch", "")
             }
         let check: SiteConnectionHandler.AccessCheck = { await refusal(verb, subresource, of: key, for: $0) }

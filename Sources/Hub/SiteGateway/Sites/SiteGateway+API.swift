@@ -16,9 +16,6 @@ extension SiteGateway {
     /// Forwards a request that has one response. With `Cache-Control: stale-if-error`, which only the console can send,
     /// the response may be an earlier one. If that is because the site is unreachable, it has the header `Age`.
     func forward(_ request: APIRequest, to path: [String], at site: Site) async throws -> APIResponse {
-        guard !request.query.contains(where: { ["watch", "follow"].contains($0.name) }) else {
-            throw StatusError(.badRequest, "the gateway supports neither watch nor follow; use `corbel connect`")
-        }
         let target = Self.target(path, request.query)
         let isCached = request.method == "GET" && request.header("cache-control") == "stale-if-error"
         let known = isCached ? cache.entry(for: target, of: site) : nil
@@ -26,15 +23,13 @@ extension SiteGateway {
             return .document(.init(body: known.body))
         }
         do {
-            // Some subresources of KubeVirt produce no type at all, and refuse a request that asks only for JSON.
-            let headers = [("accept", "application/json, */*"), ("content-type", request.contentType)]
-                .filter { $1 != "" }
-            let response = try await send(request.method, target, headers: headers, body: request.body, to: site)
+            let response = try await send(
+                request.method, target, headers: request.forSite, body: request.body, to: site)
             if isCached, response.status == 200 {
                 cache.store(.init(body: response.body, time: time.now), for: target, of: site)
             }
             if RequestInfo(request).isMutating, response.status < 300 { recordChange(request, of: path, at: site) }
-            return .document(.init(status: response.status, body: response.body))
+            return .document(Self.document(of: response))
         } catch let error as StatusError where error.isTransient {
             guard let known else { throw error }
             var document = APIResponse.Document(body: known.body)
@@ -43,11 +38,31 @@ extension SiteGateway {
         }
     }
 
+    /// Returns a site's response with its warnings, and without a type that a browser would run.
+    static func document(of response: HTTPResponse) -> APIResponse.Document {
+        var document = APIResponse.Document(
+            status: response.status, contentType: harmlessType(response.header("content-type")), body: response.body)
+        document.warnings = response.headers.filter { $0.name.lowercased() == "warning" }.compactMap {
+            $0.value.wholeMatch(of: #/299 - "(.*)"/#).map { String($0.output.1).replacing(#"\""#, with: "\"") }
+        }
+        document.retryAfter = response.header("retry-after").flatMap { Int($0) }.map { .seconds(min($0, 60)) }
+        document.fields = [("x-content-type-options", "nosniff")]
+        return document
+    }
+
+    static func harmlessType(_ type: String?) -> String {
+        // A browser takes the last type of a list.
+        let pattern =
+            #/
+            (text/plain | application/(json | yaml | vnd\.kubernetes\.protobuf | com\.github\.proto-openapi[\w.@+]*))
+            (;[\w\x20=;.-]*)?
+            /#
+        return type.flatMap { $0.wholeMatch(of: pattern) == nil ? nil : $0 } ?? "application/octet-stream"
+    }
+
     private func recordChange(_ request: APIRequest, of path: [String], at site: Site) {
         cache.markOutdated(site)
-        var original = request
-        original.path = "/" + path.joined(separator: "/")
-        let info = RequestInfo(original)
+        let info = request.info(atSite: path)
         guard info.isMutating, request.parameter("dryRun") == nil else { return }
         let object = [info.resource, info.name].filter { !$0.isEmpty }.joined(separator: "/")
         let place = info.namespace.isEmpty ? "at the site" : "in the namespace \(info.namespace)"
@@ -96,5 +111,21 @@ extension SiteGateway {
     static func target(_ path: [String], _ query: [(name: String, value: String)] = []) -> String {
         let encoded = "/" + path.map(PercentEncoding.encode).joined(separator: "/")
         return query.isEmpty ? encoded : "\(encoded)?\(FormEncoding.encode(query))"
+    }
+}
+
+extension APIRequest {
+    /// The header fields that the site gets. Never the credential, which is the hub's.
+    var forSite: [(String, String)] {
+        // Some subresources of KubeVirt produce no type at all, and refuse a request that asks only for JSON.
+        [("accept", accept.isEmpty ? "application/json, */*" : accept), ("content-type", contentType)].filter {
+            $1 != ""
+        }
+    }
+
+    func info(atSite path: [String]) -> RequestInfo {
+        var original = self
+        original.path = "/" + path.joined(separator: "/")
+        return RequestInfo(original)
     }
 }

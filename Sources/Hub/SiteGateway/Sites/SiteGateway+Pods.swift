@@ -15,7 +15,7 @@ extension SiteGateway {
             ($0, try await $0.http.open(HTTPRequest("GET", $0.url + target)))
         }
         guard log.status == 200 else {
-            if log.status == 204 { throw StatusError(.badRequest, "the pod has no host yet, and so no log") }
+            if log.status == 204 { throw StatusError(.badRequest, "the pod is not scheduled yet") }
             guard (400...599).contains(log.status) else { throw Self.invalidStatus }
             let body = try await log.body.first { _ in true } ?? []
             return .document(.init(status: log.status, body: body))

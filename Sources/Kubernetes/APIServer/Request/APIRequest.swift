@@ -1,4 +1,5 @@
 public import CorbelAPI
+public import Effects
 
 /// A request, independent of any transport.
 public struct APIRequest: Sendable {
@@ -8,6 +9,12 @@ public struct APIRequest: Sendable {
     /// The paths of the OCI distribution API. Their requests have ``fields`` and a ``streamedBody``, and may carry a
     /// token as the password of Basic authentication.
     public static let registryPrefix = "/v2/"
+
+    /// The header fields with which a client and Kubernetes agree on WebSocket or SPDY.
+    public static let upgradeFields: Set = [
+        "upgrade", "sec-websocket-accept", "sec-websocket-key", "sec-websocket-protocol", "sec-websocket-version",
+        "x-stream-protocol-version",
+    ]
 
     /// The HTTP method in upper case.
     public var method: String
@@ -23,7 +30,8 @@ public struct APIRequest: Sendable {
     public var body: [UInt8]
     /// A body of any length, in place of ``body``. The client waits until the handler reads it.
     public var streamedBody: StreamedBody?
-    /// The header field `range`, and in a request to the registry also `content-range` and `cache-control`.
+    /// The header field `range`; in a request to the registry also `content-range` and `cache-control`; and in one to
+    /// switch protocols, the ``upgradeFields``.
     public var fields: [(name: String, value: String)] = []
     public var user: UserInfo
     /// The identity to impersonate, from the `Impersonate-*` headers. ``ImpersonationHandler`` applies or rejects it.
@@ -126,6 +134,18 @@ public struct UserInfo: Sendable, Hashable {
     /// Whether the user is not authenticated.
     public var isAnonymous: Bool { groups.contains(Self.unauthenticatedGroup) }
 
+    /// The only path below which the user's credential is valid, without a trailing slash; `nil` for any path.
+    public var scope: String? {
+        get { extra["corbel.dev/scope"]?.first }
+        set { extra["corbel.dev/scope"] = newValue.map { [$0] } }
+    }
+
+    /// Whether the user's credential allows only reading at a site, whatever the user's role is.
+    public var isReadOnly: Bool {
+        get { extra["corbel.dev/read-only"] != nil }
+        set { extra["corbel.dev/read-only"] = newValue ? ["true"] : nil }
+    }
+
     /// Whether the user may do everything.
     var isMaster: Bool { groups.contains(Self.mastersGroup) }
 
@@ -192,6 +212,8 @@ public enum APIResponse: Sendable {
         public var entityTag = ""
         /// Further header fields, with their names in lower case.
         public var fields: [(name: String, value: String)] = []
+        /// With the status 101: serves the client's connection in the protocol that ``fields`` name.
+        public var upgrade: (@Sendable (ByteConnection) async throws -> Void)?
 
         public init(
             status: Int = 200, contentType: String = "application/json", body: [UInt8], warnings: [String] = [],

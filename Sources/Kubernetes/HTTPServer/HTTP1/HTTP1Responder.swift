@@ -6,10 +6,15 @@ import Logging
 import NIOCore
 import NIOHPACK
 import NIOHTTP1
+import Networking
+
+import struct Effects.ByteConnection
+import struct Effects.HTTPRequest
 
 /// Handles the HTTP/1.1 requests that Hummingbird has parsed.
 struct HTTP1Responder: Sendable {
-    /// Replaces an `HTTPParserError` once a response has started. Hummingbird would send a second response for it.
+    /// Ends the connection. It replaces an `HTTPParserError` once a response has started, for which Hummingbird would
+    /// send a second response.
     private struct ResponseAborted: Error {}
 
     let responder: AuthenticatingResponder
@@ -28,7 +33,10 @@ struct HTTP1Responder: Sendable {
     func respond(to request: Request, with writer: consuming ResponseWriter, on channel: any Channel) async throws {
         var response: Response
         do {
-            response = try await makeResponse(to: request, on: channel)
+            guard let made = try await makeResponse(to: request, on: channel) else { throw ResponseAborted() }
+            response = made
+        } catch let error as ResponseAborted {
+            throw error
         } catch let error as HTTPParserError {
             throw error
         } catch {
@@ -36,6 +44,8 @@ struct HTTP1Responder: Sendable {
             response = Response(status: .internalServerError)
         }
         response.headers[.date] = HTTPDate.now
+        // SwiftNIO parses nothing after a request for another protocol.
+        if request.isUpgrade { response.headers[.connection] = "close" }
         if response.status != .noContent { response.headers[.server] = HTTPServer.name }
         do {
             try await writer.write(response: response.head, body: response.body)
@@ -44,14 +54,15 @@ struct HTTP1Responder: Sendable {
         }
     }
 
-    private func makeResponse(to request: Request, on channel: any Channel) async throws -> Response {
+    /// Returns `nil` if the connection has been served in another protocol.
+    private func makeResponse(to request: Request, on channel: any Channel) async throws -> Response? {
         let peer = try await peer(of: channel)
         var fields = HPACKHeaders(request.headers.map { ($0.name.canonicalName, $0.value) })
         fields.add(name: ":authority", value: request.head.authority ?? "")
         let head = RequestHead(
             method: request.method.rawValue, target: request.head.path ?? "/",
             fields: fields, source: peer.source,
-            certificate: peer.certificate)
+            certificate: peer.certificate, isUpgrade: request.isUpgrade && !isPlaintext)
         let reservation = requestBudget.reservation(for: peer.client)
         // The request stays in memory until its response has been created.
         defer { withExtendedLifetime(reservation) {} }
@@ -61,6 +72,10 @@ struct HTTP1Responder: Sendable {
         }
         var apiResponse = try await responder.respond(
             to: head, streamedBody: streamedBody, readBody: { try await body(of: request, head, reservation) })
+        if case .document(let document) = apiResponse, let serve = document.upgrade {
+            try? await upgrade(channel, with: document.fields, serve)
+            return nil
+        }
         let responseReservation = responseBudget.reservation(for: peer.client)
         // A connection has one response at a time, so only long ones need a reservation.
         if request.method != .head, case .document(let document) = apiResponse, !document.isSingleChunk,
@@ -70,6 +85,21 @@ struct HTTP1Responder: Sendable {
         }
         let response = httpResponse(for: apiResponse, holding: responseReservation, over: channel)
         return request.method == .head ? response.createHeadResponse() : response
+    }
+
+    private func upgrade(
+        _ channel: any Channel, with fields: [(name: String, value: String)],
+        _ serve: (ByteConnection) async throws -> Void
+    ) async throws {
+        let connection = try await channel.eventLoop.submit {
+            let peer = try channel.pipeline.syncOperations.handler(type: PeerHandler.self)
+            return try ProtocolUpgrade.takeOver(channel, at: .after(peer))
+        }.get()
+        let headers = ([("connection", "Upgrade")] + fields).map { Effects.HTTPRequest.Header($0.0, $0.1) }
+        guard try await connection.send(ProtocolUpgrade.head("HTTP/1.1 101 Switching Protocols", headers)) else {
+            return
+        }
+        try await serve(connection)
     }
 
     private func peer(of channel: any Channel) async throws -> Peer {
@@ -147,6 +177,8 @@ private final class BodyWriter: ResponseChunkWriter {
 }
 
 extension Request {
+    fileprivate var isUpgrade: Bool { headers.contains { $0.name.canonicalName == "upgrade" } }
+
     /// Whether there is a body to wait for (RFC 9112, section 6.3).
     fileprivate var hasBody: Bool {
         headers[.transferEncoding] != nil || headers[.contentLength] ?? "0" != "0"

@@ -162,6 +162,16 @@ struct GatewayTests {
             ])
     }
 
+    @Test(
+        "A site's response never has a type that a browser would run at the hub's origin",
+        arguments: [
+            ("application/json;as=Table;v=v1", true), ("text/plain; charset=utf-8", true), ("text/html", false),
+            ("image/svg+xml", false), ("text/plain, text/html", false), ("application/json;a=b,text/html", false),
+        ])
+    func limitsContentTypes(type: String, isKept: Bool) {
+        #expect(SiteGateway.harmlessType(type) == (isKept ? type : "application/octet-stream"))
+    }
+
     @Test("A person's change is described without its values")
     func describesChanges() {
         let patches: [JSONValue] = [

@@ -56,6 +56,29 @@ struct CredentialTests {
         #expect(try await hub.store.count("/.hashes/") == (isValid ? 2 : 1))
     }
 
+    @Test("A cluster's token is limited to that cluster, outlasts idle hours, and ends with its validity or its user")
+    func scopesClusterToken() async throws {
+        let (hub, _, key, own) = try await signedIn()
+        let cluster = EdgeCluster.key(namespace: "default", name: "shop")
+        let short = try await own.createToken(for: cluster, isReadOnly: true, validity: .seconds(3600))
+        let long = try await own.createToken(for: cluster, isReadOnly: false, validity: .seconds(86_400))
+        let user = try #require(await hub.user(of: short))
+        #expect(user.scope == "/sites/v1alpha1/clusters/default/shop" && user.isReadOnly)
+        let tooLong = await failure {
+            try await own.createToken(for: cluster, isReadOnly: true, validity: .seconds(86_401))
+        }
+        let withKey = hub.accounts(as: try #require(await hub.user(of: key)))
+        let refusal = await failure {
+            try await withKey.createToken(for: cluster, isReadOnly: true, validity: .seconds(60))
+        }
+        #expect(tooLong?.reason == .invalid && refusal?.reason == .forbidden)
+        hub.time.pass(.seconds(5 * 3600))
+        #expect(await hub.user(of: short) == nil)
+        #expect(await hub.user(of: long)?.isReadOnly == false)
+        try await hub.setDisabled(true)
+        #expect(await hub.user(of: long) == nil)
+    }
+
     @Test("Disabling ends sessions and suspends keys; a key expires; a new user of the same name inherits nothing")
     func followsUser() async throws {
         let (hub, session, key, _) = try await signedIn()
