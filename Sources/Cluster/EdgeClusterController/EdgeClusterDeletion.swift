@@ -77,7 +77,7 @@ struct EdgeClusterDeletion {
                 + cluster.members.joined(separator: ", "),
             on: cluster.key, since: cluster.deletionTimestamp,
             unblockedBy:
-                "the link to the site is up and its hosts report their reset; or, if the site is permanently lost, "
+                "the site is connected and its hosts report their reset; or, if the site is permanently lost, "
                 + "`corbel cluster force-detach \(cluster.name) -n \(cluster.namespace)`"
         )
     }

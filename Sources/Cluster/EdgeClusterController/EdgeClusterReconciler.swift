@@ -242,6 +242,7 @@ public struct EdgeClusterReconciler: Reconciler {
             var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
             guard next.resourceVersion.isEmpty else { return (next, .desired(resolved)) }
             next.ownerReferences = [OwnerReference(to: cluster, isController: true)]
+            history.recordOrigin(of: &next, cluster, in: snapshot)
             decision.create(next)
             status.recordResolving()
             return nil

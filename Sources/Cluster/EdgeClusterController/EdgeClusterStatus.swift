@@ -93,6 +93,7 @@ struct EdgeClusterStatus {
     }
 
     mutating func record(warnings: [Finding], now: Timestamp) {
+        cluster.keptOut = warnings.filter { $0.reason == .reverted || $0.reason == .revertedEdit }.map(\.message)
         let reason: ConditionReason = warnings.isEmpty ? .resolved : .resolvedWithWarnings
         set(.profilesResolved, .isTrue, reason, warnings.map(\.message).joined(separator: "; "), now)
     }

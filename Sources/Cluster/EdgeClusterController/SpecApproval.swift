@@ -1,5 +1,6 @@
 import ClusterControllers
 import CorbelAPI
+import FleetRollouts
 
 /// The approval in an EdgeCluster's `spec.update`. A user who has reviewed a plan writes its digest into the spec,
 /// which approves the update to exactly that content. Downtime is approved by digest too, so that neither approval
@@ -71,5 +72,17 @@ extension ClusterUpdate {
         guard isApproved, let approver = self.approval.approver?.replacing(AutomaticApproval.stepSuffix, with: "")
         else { return false }
         return approver == SpecApproval.author || approver.hasSuffix(AutomaticApproval.suffix)
+    }
+}
+
+extension RevertApproval {
+    /// Returns the update with this approval; `nil` if it needs none, or causes downtime that is not approved.
+    func applied(to update: ClusterUpdate, now: Timestamp) -> ClusterUpdate? {
+        guard update.awaitsApproval, !update.isAborted, update.plan.downtime == nil || self.allowsDowntime,
+            let approver = self.approver
+        else { return nil }
+        var approved = update.approved(by: approver, allowsDowntime: self.allowsDowntime, now: now)
+        approved.approval.ignoresWindows = self.ignoresWindows
+        return approved
     }
 }

@@ -54,6 +54,10 @@ struct UpdateRequest {
                 abort(update, decision: &decision)
             }
         }
+        let revert = edgeCluster.revertApproval.flatMap { $0.revision == latest.name ? $0 : nil }
+        for update in updates where revert != nil && update.mayBeUnderWay && update.toRevision != latest.name {
+            abort(update, decision: &decision)
+        }
         for wait in updates.compactMap({ quarantineWait($0) }) { status.wait(wait) }
         if case .incompatible = target { return }
         // A halted update does not block the next one.
@@ -71,6 +75,7 @@ struct UpdateRequest {
         var isDesired: Bool { if case .desired = target { true } else { false } }
         func approved(_ update: ClusterUpdate) -> ClusterUpdate {
             guard isDesired, scope.snapshot.quarantine(of: update) == nil else { return update }
+            if let approved = revert?.applied(to: update, now: now) { return approved }
             return AutomaticApproval(cluster: edgeCluster, gate: gate, snapshot: scope.snapshot)
                 .applied(to: approval.applied(to: update, now: now), status: &status, now: now)
         }
@@ -105,7 +110,7 @@ struct UpdateRequest {
     /// Returns why the update must no longer start, or `nil` if it may.
     private func blocker(of update: ClusterUpdate) -> String? {
         if update.toRevision != latest.name {
-            return "the requested revision is now \(latest.name); an approval of \(update.toRevision) is void"
+            return "the requested revision is now \(latest.name); an approval of \(update.toRevision) no longer applies"
         }
         guard case .incompatible(let problems) = target else { return nil }
         return "the cluster has changed and can no longer be updated to \(update.toRevision): \(problems)"
@@ -133,7 +138,7 @@ struct UpdateRequest {
         decision.updateStatus(superseded, from: update)
     }
 
-    /// Aborts an update that only the cluster's spec has approved: reverting the spec withdraws the approval. An
+    /// Aborts an update that is reverted, or that only the cluster's spec has approved and no longer does. An
     /// unreachable site may have started the update, so the hub cannot supersede it.
     private func abort(_ update: ClusterUpdate, decision: inout Decision) {
         var aborted = update
@@ -174,16 +179,15 @@ struct UpdateRequest {
         guard let target = resolver.embedded(latest), embedded.count == origins.revisions.count else { return nil }
         let origins = origins.replacing(embedded)
         let pools = edgeCluster.acceptedPools.map(\.name)
-        var plan = UpdatePlan(
-            from: origins, to: target, hosts: hosts(of: edgeCluster), pools: pools, layers: edgeCluster.layers ?? []
-        ).record
-        if let kept = edgeCluster.revert?.to, latest.digest != kept,
-            origins.revisions.contains(where: { $0.digest == kept })
-        {
-            plan.warnings.insert(.revertEnded, at: 0)
-        }
-        plan.warnings += requested.warnings.filter { $0.reason == .encryptionKeyDropped }
+        var planned = UpdatePlan(
+            from: origins, to: target, hosts: hosts(of: edgeCluster), pools: pools, layers: edgeCluster.layers ?? [])
+        planned.isRevert = edgeCluster.revertApproval?.revision == latest.name
+        var plan = planned.record
+        let shown: [Finding.Reason?] =
+            [.encryptionKeyDropped, .revertEnded] + (planned.isRevert ? [] : [.reverted, .revertedEdit])
+        plan.warnings += requested.warnings.filter { shown.contains($0.reason) }
         plan.steps = requested.steps
+        plan.author = latest.lastChange?.author
         return plan
     }
 

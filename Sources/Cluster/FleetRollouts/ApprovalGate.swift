@@ -94,7 +94,7 @@ extension EdgeCluster {
         let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted, .clockSkew, .caExpires]
         let health = gatingHealth
         let level = health.level
-        let fallback = "its health is \(level.rawValue)"
+        let fallback = "its health is \(level.label)"
         if let finding = health.findings.first(where: { level == .red || !tolerated.contains($0.reason) }) {
             return finding.message.isEmpty ? fallback : finding.message
         }

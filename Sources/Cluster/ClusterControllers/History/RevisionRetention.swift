@@ -35,6 +35,7 @@ struct RevisionRetention {
                 || update.startedAt != nil && names.contains(update.toRevision) && !older.contains(update.toRevision)
         }
         let expired = history.subtracting(relevant.flatMap(\.revisions) + Self.namedRevisions(scope))
+            .filter { scope.edgeCluster?.revert?.mayName($0) != true }
         leftOverRevisions = revisions.filter { expired.contains($0.name) }
 
         let observed = updates.filter(\.hasUpdatedHost)

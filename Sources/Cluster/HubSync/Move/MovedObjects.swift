@@ -31,7 +31,7 @@ public struct MovedObjects: Sendable {
 
     /// The packs of the profiles, and those of the minor versions of Kubernetes that the cluster has yet to pass.
     public var packs: [Pack] {
-        let layers: [ProfileLayer] = profiles.flatMap { $0.layers }
+        let layers: [ProfileLayer] = profiles.flatMap { $0.layers + cluster.revertedEdits.layers(of: $0) }
         let used: [PackReference] = layers.compactMap { $0.pack }
         let all = source.list(Pack.self, namespace: cluster.namespace)
         let named = all.filter { pack in used.contains { $0.name == pack.packName && $0.version == pack.version } }

@@ -35,8 +35,25 @@ extension EdgeCluster {
         if kept.count < self.variables.count { self.variables = kept }
     }
 
+    /// Returns the newest version of each profile of which the cluster uses an older one.
+    public func successors(among all: [ClusterProfile]) -> [ClusterProfile] {
+        let available = all.filter { !$0.isDeleting }
+        return self.profiles.compactMap { $0.profile(among: all) }.compactMap { used in
+            guard let newest = available.newest(used.profileName), let version = SemanticVersion(newest.version),
+                let own = SemanticVersion(used.version), own < version
+            else { return nil }
+            return newest
+        }
+    }
+
+    /// Asks for the changes that reverts have kept out of the cluster.
+    public mutating func includeRevertedChanges() {
+        self.revert = nil
+        self.revertedEdits = []
+    }
+
     /// A profile that the cluster has already keeps its position, and the values that the cluster overrides.
-    mutating func use(_ profile: ClusterProfile) {
+    public mutating func use(_ profile: ClusterProfile) {
         let index = self.profiles.firstIndex { $0.name == profile.profileName || $0.name == profile.name }
         var reference = index.map { self.profiles[$0] } ?? ProfileReference()
         (reference.name, reference.version) = (profile.profileName, profile.version)

@@ -35,6 +35,7 @@ public struct ObjectExport: Sendable {
         where cluster.json["spec", "update", key] != nil {
             cluster.json["spec", "update", key] = nil
         }
+        cluster.revertApproval = nil
         cluster.annotations = cluster.annotations.filter { !$0.key.hasPrefix("corbel.dev/") }
         self.namespace = namespace
         self.cluster = cluster

@@ -139,6 +139,7 @@ extension JSONValue {
             var entries = self["metadata", field]?.stringMap ?? [:]
             entries["kubectl.kubernetes.io/last-applied-configuration"] = nil
             entries[Sharing.annotation] = nil
+            entries[LastChange.annotation] = nil
             if !entries.isEmpty { json["metadata", field] = JSONValue(entries) }
         }
         return json

@@ -13,6 +13,8 @@ public struct ClusterEdit: Sendable {
     public let original: EdgeCluster?
     /// The cluster as it should be.
     public var cluster: EdgeCluster
+    /// A version of a profile that is created for the cluster.
+    public var newProfile: ClusterProfile?
     /// The entries to write to the cluster's own Secret, by the names of their variables.
     private var sensitiveValues: [String: String] = [:]
 
@@ -36,14 +38,18 @@ public struct ClusterEdit: Sendable {
         cluster.variablesFrom = [SecretName { $0.name = name }] + cluster.variablesFrom.filter { $0.name != name }
     }
 
-    public var hasChanges: Bool { original?.spec != cluster.spec || !sensitiveValues.isEmpty }
+    public var hasChanges: Bool {
+        original?.spec != cluster.spec || original?.labels != cluster.labels || !sensitiveValues.isEmpty
+            || newProfile != nil
+    }
 
     /// The objects that the edit writes, as a user would apply them. The Secret has only the entries that change.
     public var objects: [Unstructured] {
         var written = EdgeCluster(namespace: cluster.namespace, name: cluster.name)
         written.labels = cluster.labels
         written.spec = cluster.spec
-        return (sensitiveValues.isEmpty ? [] : [Unstructured(secret)]) + [Unstructured(written)]
+        let others = [newProfile.map { Unstructured($0) }, sensitiveValues.isEmpty ? nil : Unstructured(secret)]
+        return others.compactMap(\.self) + [Unstructured(written)]
     }
 
     /// Writes the Secret, and then the cluster. A Secret that it creates is deleted together with the cluster.
@@ -53,6 +59,7 @@ public struct ClusterEdit: Sendable {
     public func apply(with client: any ResourceClient) async throws {
         let options = WriteOptions(fieldManager: Self.fieldManager)
         let secret = try await writeSecret(with: client, options)
+        _ = try await writeProfile(with: client, options)
         guard let original else { return try await create(with: client, secret: secret?.object) }
         _ = try await client.amendSpec(of: cluster.key, by: Self.fieldManager) { live in
             guard live.uid == original.uid, live.spec == original.spec else {
@@ -76,7 +83,13 @@ public struct ClusterEdit: Sendable {
         let action: AppliedObject.Action =
             original == nil ? .created : original?.spec == written.spec ? .unchanged : .configured
         let applied = AppliedObject(action: action, object: written, resource: EdgeCluster.definition.groupResource)
-        return [secret, applied].compactMap(\.self)
+        return [try await writeProfile(with: client, options), secret, applied].compactMap(\.self)
+    }
+
+    private func writeProfile(with client: any ResourceClient, _ options: WriteOptions) async throws -> AppliedObject? {
+        guard let newProfile else { return nil }
+        let created = try await client.create(Unstructured(newProfile), options)
+        return AppliedObject(action: .created, object: created, resource: ClusterProfile.definition.groupResource)
     }
 
     private func create(with client: any ResourceClient, secret: Unstructured?) async throws {
@@ -133,5 +146,11 @@ public struct ClusterEdit: Sendable {
         return AppliedObject(action: .configured, object: patched, resource: resource)
     }
 
-    private var patch: JSONValue { ["spec": MergePatch.make(from: original?.spec ?? [:], to: cluster.spec)] }
+    private var patch: JSONValue {
+        var patch: JSONValue = ["spec": MergePatch.make(from: original?.spec ?? [:], to: cluster.spec)]
+        if let labels = original?.labels, labels != cluster.labels {
+            patch["metadata", "labels"] = MergePatch.make(from: JSONValue(labels), to: JSONValue(cluster.labels))
+        }
+        return patch
+    }
 }

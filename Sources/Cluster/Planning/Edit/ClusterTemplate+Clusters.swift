@@ -4,7 +4,10 @@ import Reports
 extension ClusterTemplate {
     /// The fields of a spec that are requests to one running cluster.
     public static let requests: [[String]] =
-        [["revert"], ["caRotation"], ["paused"], ["certificates", "renewAfter"]]
+        [
+            ["revert"], ["revertedEdits"], ["revertApproval"], ["caRotation"], ["paused"],
+            ["certificates", "renewAfter"],
+        ]
         + (EdgeCluster.approvals + [UpdatePolicy.fields.timeZoneRule.key]).map { ["update", $0] }
 
     /// Creates a template for more clusters like `cluster`: without its hosts, its endpoint and its variables.

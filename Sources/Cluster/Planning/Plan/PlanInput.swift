@@ -201,13 +201,3 @@ struct PlanInput: Sendable {
 
     private var hosts: [PlannedHost] { PlannedHost.active(of: cluster, in: cluster.pools) }
 }
-
-extension EdgeCluster {
-    /// Whether the cluster has never reached the phase `Running`.
-    var isProvisioning: Bool {
-        switch self.phase {
-        case .pending, .provisioning, .pivoting: true
-        case .running, .updating, .deleting: false
-        }
-    }
-}

@@ -133,7 +133,7 @@ struct PlanSnapshot: Sendable {
         // Some hosts may run the target revision of an update that did not complete.
         let started = updates.filter { $0.phase != .completed && $0.startedAt != nil }
         let known = [before?.currentRevision, before?.latestRevision].compactMap(\.self)
-        let reverted = updates.flatMap(\.revisions).filter { cluster.revert?.mayLead(to: $0) == true }
+        let reverted = updates.flatMap(\.revisions).filter { cluster.revert?.mayName($0) == true }
         let revisions = Set(known + started.map(\.toRevision) + reverted + names).sorted()
         return PlanInput(
             before: before, cluster: cluster, profiles: list(ClusterProfile.self, in: namespace),

@@ -1,53 +1,158 @@
 import APIMachinery
 public import CorbelAPI
+import Profiles
 import Reports
 public import ResourceClient
 import Revisions
 
 /// Reverts an update, so that the cluster requests what it ran before that update again.
 ///
-/// The cluster's spec gets back what that revision records of it: the versions of profiles, variables, site properties
-/// and the backup policy. If the change was elsewhere, such as in a profile, a Secret or an EdgeHost, `spec.revert`
-/// keeps it from this cluster, and leaves it in place for the others.
+/// The cluster's spec gets back the versions of its profiles, its variables and values, its site properties and its
+/// backup policy. `spec.revertedEdits` keeps edits of profiles from this cluster, and `spec.revert` any other change.
+/// Both leave the change in place for other clusters. The same write approves the way back, for which the hub aborts an
+/// update in progress.
 public struct RevertRequest: Sendable {
-    /// The plan input, with the reverted spec.
-    private let input: PlanInput
-    /// The merge patch of the EdgeCluster.
-    private let patch: JSONValue
+    /// The most bytes of one reverted edit. A larger one is left to `spec.revert`.
+    private static let editLimit = 64 << 10
 
-    /// The name of the revision that the cluster returns to.
-    public let targetRevision: String
-
+    /// The plan of the way back. If an update is in progress, it assumes that every host has received it.
+    public let plan: ClusterPlan
     /// The cluster with the reverted spec.
-    public var cluster: EdgeCluster { input.cluster }
-    public var clusterKey: ObjectKey { input.cluster.key }
+    public let cluster: EdgeCluster
+    /// What a client needs to carry the revert out.
+    public let summary: RevertPlan
 
-    /// Prepares the revert without writing anything.
+    /// Plans the revert without writing anything.
     ///
     /// - Parameter name: The name of an update, or of a cluster whose latest change to revert.
-    /// - Throws: `UserFacingError` if there is nothing to revert, or if the cluster is being updated.
+    /// - Throws: `UserFacingError` if there is nothing to revert, or if hosts cannot return to the previous revision,
+    ///   as after a minor upgrade of Kubernetes.
     public init(
-        of name: String, in namespace: String, _ client: any ResourceClient, planning: any PlanningService
-    )
-        async throws
-    {
+        of name: String, in namespace: String, _ client: any ResourceClient, planning: any PlanningService,
+        now: Timestamp
+    ) async throws {
         let selection = UpdateSelection(client: client, namespace: namespace)
         let found = try await selection.find(name)
-        guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: found.clusterName),
-            !cluster.isDeleting
+        guard let live = try await client.find(EdgeCluster.self, namespace: namespace, name: found.clusterName),
+            !live.isDeleting
         else { throw UserFacingError("cluster \(found.clusterName) no longer exists") }
-        let snapshot = try await PlanSnapshot(
-            client, planning: planning, cluster: cluster, original: cluster, applied: [])
-        let updates = try await selection.ofCluster(cluster.name)
-        let update = try Self.updateToRevert(among: found.name == name ? [found] : updates, of: cluster)
-        let target = Self.revision(before: update, among: updates)
-        var input = try await snapshot.input(for: cluster, withRevisions: [target])
+        let snapshot = try await PlanSnapshot(client, planning: planning, cluster: live, original: live, applied: [])
+        let stored = try await selection.ofCluster(live.name)
+        let update = try Self.updateToRevert(among: found.name == name ? [found] : stored, of: live)
+        let previous = Self.revision(before: update, among: stored)
+        var input = try await snapshot.input(
+            for: live, updates: stored.map { Self.assumingAborted($0, now: now) },
+            withRevisions: [previous, update.toRevision])
+        guard let target = input.revisions.first(where: { $0.name == previous }) else {
+            throw UserFacingError("the previous revision, \(previous), no longer exists")
+        }
         // The previous proxy may have a Secret that the spec no longer names.
         let names = input.revisions.compactMap { $0.settings.site.properties.secretName }
         for secret in try await client.find(Secret.self, namespace: namespace, names: names) {
             input.projectSecrets[secret.name] = secret
         }
-        try await self.init(to: target, input)
+        let texts = try await client.find(
+            SpecRevision.self, namespace: namespace, names: Array((target.sources ?? [:]).values))
+        let running = stored.first(where: \.mayBeUnderWay)
+        do {
+            (cluster, plan) = try await Self.plan(from: update, backTo: target, texts, input, now: now)
+        } catch let error as UserFacingError where !error.isTransient {
+            let abort = running.map { "; `corbel rollout abort \($0.name) -n \(namespace)` stops the update" }
+            throw UserFacingError(
+                "the update \(update.citation) cannot be reverted: "
+                    + error.message.trimmingPrefix("\(live.name) cannot be planned: "),
+                hint: "nothing was changed\(abort ?? ""); to go on, correct the profile")
+        }
+        let start = input.revisions.first { [plan] in $0.name == plan.plan.fromRevision }
+        var dropped = stored.prefix { $0.name != update.name }.filter { $0.startedAt != nil }.map(\.citation)
+        if let start, let latest = input.revisions.first(where: { $0.name == live.latestRevision }),
+            latest.name != update.toRevision, latest.digest != start.digest, latest.digest != target.digest
+        {
+            dropped.insert("\"\(UpdatePlan(from: start, to: latest, hosts: [], pools: []).title)\"", at: 0)
+        }
+        summary = RevertPlan(
+            PlanSummary(plan), of: live, patch: ["spec": MergePatch.make(from: live.spec, to: cluster.spec)],
+            needsUpdate: start?.digest != plan.revision.digest, aborts: running, reverts: [update.citation] + dropped)
+    }
+
+    private static func plan(
+        from update: ClusterUpdate, backTo target: ClusterRevision, _ texts: [SpecRevision], _ input: PlanInput,
+        now: Timestamp
+    ) async throws -> (EdgeCluster, ClusterPlan) {
+        var reverted = input
+        reverted.cluster = restoring(target, in: input.cluster)
+        restoreTexts(of: target, from: texts, in: &reverted.cluster, before: input)
+        let resolved: ClusterRevision
+        do {
+            resolved = try await reverted.plan(readsLayers: false).revision
+        } catch let error as UserFacingError where !error.isTransient {
+            // The previous versions of the profiles may be gone.
+            reverted.cluster.profiles = input.cluster.profiles
+            reverted.cluster.variables = input.cluster.variables
+            reverted.cluster.ownValues = input.cluster.ownValues
+            resolved = try await reverted.plan(readsLayers: false).revision
+        }
+        if resolved.digest != target.digest {
+            let digest = input.revisions.first { $0.name == update.toRevision }?.digest
+            reverted.cluster.revert = Revert {
+                $0.from = resolved.digest
+                $0.to = target.digest
+                guard digest != resolved.digest else { return }
+                $0.update = digest
+                $0.layers = resolved.layerNames(differingFrom: target)
+            }
+        }
+        var plan = try await reverted.plan()
+        if let loss = plan.plan.warnings.first(where: { $0.reason == .encryptionKeyDropped }) {
+            throw UserFacingError(loss.message)
+        }
+        reverted.cluster.revertApproval = RevertApproval { $0.revision = plan.revision.name }
+        plan.plan.isRevert = true
+        plan.preflight = reverted.preflight(of: plan, now: now)
+        return (reverted.cluster, plan)
+    }
+
+    /// Returns an update that may be in progress as if it had reached every host: it may, before the abort arrives.
+    static func assumingAborted(_ update: ClusterUpdate, now: Timestamp) -> ClusterUpdate {
+        guard update.mayBeUnderWay else { return update }
+        var aborted = update
+        aborted.phase = .aborted
+        aborted.startedAt = update.startedAt ?? now
+        aborted.layerRollout = LayerRolloutStatus()
+        aborted.hostStatuses = update.plan.hosts.map { host in
+            HostRolloutStatus {
+                $0.name = host.name
+                $0.phase = .done
+            }
+        }
+        return aborted
+    }
+
+    /// Restores the cluster's own values, and keeps out what has been edited into its profiles since `target`.
+    private static func restoreTexts(
+        of target: ClusterRevision, from texts: [SpecRevision], in cluster: inout EdgeCluster, before input: PlanInput
+    ) {
+        guard let sources = target.sources else { return }
+        func text(of source: String) -> JSONValue? { texts.first { $0.name == sources[source] }?.data }
+        if let values = sources[""] == nil ? [:] : text(of: "") { cluster.ownValues = values }
+        let kept = cluster.revertedEdits
+        var edits: [RevertedEdit] = []
+        for reference in cluster.profiles {
+            guard let same = reference.profile(among: input.profiles), let spec = text(of: same.profileName) else {
+                continue
+            }
+            var earlier = same
+            earlier.spec = spec
+            let newer = input.cluster.profiles.compactMap { $0.profile(among: input.profiles) }.filter {
+                $0.profileName == same.profileName && $0.version != same.version
+                    && [$0, same].newest(same.profileName) == $0
+            }
+            edits += ([same] + newer).compactMap {
+                RevertedEdit(from: kept.undone(in: earlier), to: kept.undone(in: $0))
+            }
+        }
+        let all = kept + edits.filter { $0.json.encoded.count <= editLimit && !kept.contains($0) }
+        cluster.revertedEdits = Array(all.suffix(RevertedEdit.limit))
     }
 
     /// Returns the newest update that has started or that leads to the cluster's `latestRevision`.
@@ -78,34 +183,6 @@ public struct RevertRequest: Sendable {
         return isWayBack ? update.fromRevision : completed
     }
 
-    /// - Throws: `UserFacingError` if an update may be in progress, or if the previous revision was deleted.
-    private init(to name: String, _ input: PlanInput) async throws {
-        if let running = input.ownUpdates.first(where: \.mayBeUnderWay) { throw Self.error(while: running) }
-        guard let target = input.revisions.first(where: { $0.name == name }) else {
-            throw UserFacingError("the previous revision, \(name), no longer exists")
-        }
-        var reverted = input
-        reverted.cluster = Self.restoring(target, in: input.cluster)
-        let digest: String
-        do {
-            digest = try await reverted.plan(readsLayers: false).revision.digest
-        } catch is UserFacingError {
-            // The previous versions of the profiles may be gone, or may have been edited.
-            reverted.cluster.profiles = input.cluster.profiles
-            reverted.cluster.variables = input.cluster.variables
-            digest = try await reverted.plan(readsLayers: false).revision.digest
-        }
-        if digest != target.digest {
-            reverted.cluster.revert = Revert {
-                $0.from = digest
-                $0.to = target.digest
-            }
-        }
-        patch = ["spec": MergePatch.make(from: input.cluster.spec, to: reverted.cluster.spec)]
-        self.input = reverted
-        targetRevision = name
-    }
-
     /// Returns the cluster with what a revision records of its spec. Removed SSH keys stay removed.
     private static func restoring(_ target: ClusterRevision, in cluster: EdgeCluster) -> EdgeCluster {
         var restored = cluster
@@ -114,7 +191,6 @@ public struct RevertRequest: Sendable {
             ProfileReference {
                 $0.name = profile.name
                 $0.version = profile.version
-                // A revision has only the effect of the cluster's own values, which may be secret.
                 $0.overrides = cluster.profiles.first { $0.name == profile.name }?.overrides ?? []
             }
         }
@@ -131,37 +207,5 @@ public struct RevertRequest: Sendable {
         let reached = cluster.currentSettings?.caRotation ?? CARotation()
         restored.caRotation = max(target.settings.caRotation, reached)
         return restored
-    }
-
-    /// Returns the plan of the revert.
-    ///
-    /// - Throws: `UserFacingError` if hosts cannot return to the revision, as after a minor upgrade of Kubernetes.
-    public func plan() async throws -> ClusterPlan { try await input.plan() }
-
-    /// Whether the hub creates an update for the revert. It does not if the reverted update never started.
-    public func needsUpdate(_ plan: ClusterPlan) -> Bool {
-        input.revisions.first { $0.name == plan.plan.fromRevision }?.digest != plan.revision.digest
-    }
-
-    /// Writes the reverted spec.
-    public func apply(with client: any ResourceClient) async throws {
-        try await RevertPlan.apply(patch, to: clusterKey, with: client)
-    }
-
-    /// Returns the plan together with what a client needs to carry it out.
-    func summary() async throws -> RevertPlan {
-        let plan = try await plan()
-        return RevertPlan(PlanSummary(plan), patch: patch, needsUpdate: needsUpdate(plan))
-    }
-
-    private static func error(while update: ClusterUpdate) -> UserFacingError {
-        guard update.isAborted else {
-            return UserFacingError(
-                "\(update.name) is in progress, or may have started at an unreachable site",
-                hint: "stop it first with `corbel rollout abort \(update.name) -n \(update.namespace)`")
-        }
-        return UserFacingError(
-            "\(update.name) is being aborted, but its site has not confirmed that yet",
-            hint: "check it with `corbel explain \(update.name) -n \(update.namespace)`, then try again")
     }
 }

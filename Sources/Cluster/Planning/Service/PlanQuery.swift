@@ -67,7 +67,7 @@ public enum PlanQuery: Sendable {
                 .prerequisites(ofCluster: name, in: namespace, planning: planning, images: images)
             return CheckReport(groups: groups).json
         case .revert(let name):
-            return try await RevertRequest(of: name, in: namespace, client, planning: planning).summary().json
+            return try await RevertRequest(of: name, in: namespace, client, planning: planning, now: now).summary.json
         case .rotation(let name, let goal):
             let cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: name)))
             let request = RotationRequest(of: cluster, toward: goal)

@@ -139,6 +139,34 @@ public struct MacroTemplate: Sendable {
         return remaining.isEmpty ? pieces : pieces + [.text(String(remaining))]
     }
 
+    /// Returns a text that parses to these documents; `nil` if they have a macro that is aligned.
+    static func text(of documents: [JSONValue]) -> String? {
+        var macros: [String: String] = [:]
+        var isAligned = false
+        // The writer must neither escape an expression nor quote a bare macro, so it gets placeholders.
+        func replacing(_ text: String) -> String {
+            pieces(of: text).map { piece in
+                switch piece {
+                case .text(let text): return text
+                case .macro(let expression, let aligned):
+                    let name = "corbel-macro-\(macros.count)-"
+                    let placeholder = bareExpression(in: text) == nil ? "{\(name)}" : "\(name)bare"
+                    macros[placeholder] = "{{ \(expression) }}"
+                    isAligned = isAligned || aligned
+                    return placeholder
+                }
+            }.joined()
+        }
+        func replacing(in tree: JSONValue) -> JSONValue {
+            if let text = tree.stringValue { return .string(replacing(text)) }
+            if let elements = tree.arrayValue { return .array(elements.map(replacing(in:))) }
+            guard let fields = tree.objectValue else { return tree }
+            return fields.reduce(into: [:]) { $0[replacing($1.key)] = replacing(in: $1.value) }
+        }
+        let text = documents.map { replacing(in: $0).yamlText }.joined(separator: "---\n")
+        return isAligned ? nil : macros.reduce(text) { $0.replacing($1.key, with: $1.value) }
+    }
+
     /// Returns the expressions of all macros in a tree, in order, each with the path of its string.
     static func expressions(
         in tree: JSONValue, at path: ValuePath = ValuePath()

@@ -21,7 +21,13 @@ public struct ProfileResolver: RevisionResolver {
     ///
     /// If the cluster is more than one update away from its Kubernetes version, the revision is that of the next step.
     public func resolve(_ input: ResolutionInput) -> Resolution {
-        UpgradeRoute(input, parse: parse)?.resolution(by: resolveStep) ?? resolveStep(input)
+        let edits = input.cluster.revertedEdits
+        var kept = input
+        kept.profiles = input.profiles.map(edits.undone(in:))
+        let resolution = UpgradeRoute(kept, parse: parse)?.resolution(by: resolveStep) ?? resolveStep(kept)
+        guard !edits.isEmpty, case .resolved(var resolved) = resolution else { return resolution }
+        resolved.warnings = Composition.select(input).profiles.compactMap(edits.warning(about:)) + resolved.warnings
+        return .resolved(resolved)
     }
 
     private func resolveStep(_ input: ResolutionInput) -> Resolution {

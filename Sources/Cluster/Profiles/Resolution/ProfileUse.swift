@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Revisions
 
 extension EdgeCluster {
     /// Whether the cluster's profiles could not be resolved without this one.
@@ -18,7 +19,8 @@ extension EdgeCluster {
     ///   - packs: All packs in the namespace.
     ///   - profiles: All profiles in the namespace.
     public func needs(_ pack: Pack, among packs: [Pack], profiles: [ClusterProfile]) -> Bool {
-        let own = self.profiles.compactMap { $0.profile(among: profiles) }
+        let named = self.profiles.compactMap { $0.profile(among: profiles) }
+        let own = named + named.map(self.revertedEdits.undone(in:))
         return own.flatMap(\.layers).compactMap(\.pack).contains { reference in
             packs.filter { $0.matches(reference) }.map(\.name) == [pack.name]
         }

@@ -30,12 +30,9 @@ extension Preflight {
         findings += messages(.siteUnreachable).map {
             Finding(
                 .risks, .healthUnknown, message: $0,
-                remedy: "restore the link; the update starts as soon as the site receives the approval")
+                remedy: "restore the site's connection; the update starts as soon as the site receives the approval")
         }
-        findings += unhealthyReasons.flatMap { messages($0) }.map {
-            Finding(
-                .risks, .clusterUnhealthy, message: $0, remedy: "fix this first, unless the change itself fixes it")
-        }
+        findings += faults(of: cluster, plan)
         findings += messages(.nodeCordoned).map {
             Finding(.warns, .nodeCordoned, message: $0, remedy: "at the site, run `kubectl uncordon`")
         }
@@ -44,6 +41,27 @@ extension Preflight {
         }
         if let finding = missingEndpoint(of: cluster, plan) { findings.append(finding) }
         return findings + quorum(of: plan, unhealthy: messages(.datastoreMemberUnhealthy) + messages(.quorumLost))
+    }
+
+    /// Returns one finding for each workload or node that is not ready. Those of the layers that the update changes
+    /// are no risk to it, and a revert is there to remove them.
+    private static func faults(of cluster: EdgeCluster, _ plan: UpdatePlan) -> [Finding] {
+        let changed = Set(plan.diff.changedLayers.map { $0.name })
+        let isRevert = cluster.revertApproval?.revision == plan.toRevision
+        let problems = (cluster.health?.findings ?? []).filter {
+            unhealthyReasons.map(Optional.some).contains($0.reason)
+        }
+        return Fault.all(in: problems).compactMap { fault in
+            guard let layer = fault.layer, changed.contains(layer) else {
+                return Finding(
+                    .risks, .clusterUnhealthy, message: fault.message,
+                    remedy: "fix this first, unless the update fixes it")
+            }
+            if isRevert { return nil }
+            return Finding(
+                .warns, .clusterUnhealthy, message: fault.message,
+                remedy: "the update changes the layer \(layer), and completes only if that fixes this")
+        }
     }
 
     /// - Parameter planned: The hosts that have to download the image, unless they have booted it.

@@ -98,7 +98,7 @@ extension Preflight {
             return Finding(
                 .warns, .fencingUnavailable, host: host.name,
                 message: "\(host.name) has \(fact), so a person has to confirm that it is off",
-                remedy: "name its own management controller in spec.bmc of its EdgeHost")
+                remedy: "name its own BMC in spec.bmc of its EdgeHost")
         }
     }
 

@@ -19,6 +19,8 @@ public struct UpdatePlan: Sendable, Hashable {
     public var restarts: [String] = []
     /// As in `PlanRecord.steps`.
     public var steps: [PlanRecord.Step] = []
+    /// Whether a user has asked for the update as the revert of another.
+    public var isRevert = false
     /// Whether its text and its ``record`` leave out long parts of objects.
     public var isFolded = true
     private var createdLayers: [RevisionLayer] = []
@@ -97,6 +99,7 @@ public struct UpdatePlan: Sendable, Hashable {
     public var record: PlanRecord {
         var record = PlanRecord()
         record.clusterName = clusterName
+        if fromRevision != nil, hasChanges { record.title = title }
         record.fromRevision = fromRevision
         record.toRevision = toRevision
         record.impact = impact

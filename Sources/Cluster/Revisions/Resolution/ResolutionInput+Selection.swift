@@ -69,7 +69,9 @@ extension ResolutionInput {
     }
 
     private static func layers(of cluster: EdgeCluster, in profiles: [ClusterProfile]) -> [ProfileLayer] {
-        cluster.profiles.compactMap { $0.profile(among: profiles) }.flatMap { $0.layers }
+        cluster.profiles.compactMap { $0.profile(among: profiles) }.flatMap {
+            cluster.revertedEdits.layers(of: $0)
+        }
     }
 
     /// Returns an object without its status, and without the metadata that changes with every write.

@@ -18,13 +18,18 @@ extension ResolvedRevision {
     ) -> Resolution {
         guard let revert = cluster.revert else { return .resolved(self) }
         let digest = ClusterRevision(resolved: self, namespace: cluster.namespace, epoch: 0, sequence: 0).digest
+        let target = revisions.first { $0.digest == revert.to }
         guard digest == revert.from else {
-            guard running?.digest == revert.to, digest != revert.to else { return .resolved(self) }
+            if digest == revert.to { return .resolved(self) }
+            if let target, let reverted = revisions.first(where: { $0.digest == revert.update ?? revert.from }) {
+                let layers = revert.layers ?? reverted.layerNames(differingFrom: target)
+                return .resolved(undoing(layers, of: reverted, backTo: target, running: running))
+            }
             var ended = self
-            ended.warnings.insert(.revertEnded, at: 0)
+            if running?.digest == revert.to { ended.warnings.insert(.revertEnded, at: 0) }
             return .resolved(ended)
         }
-        guard let target = revisions.first(where: { $0.digest == revert.to }) else {
+        guard let target else {
             return Self.refusal(of: revert, "must be the digest of a revision that the cluster still has")
         }
         // Admission checks who may choose these, and which snapshots that deletes.
@@ -34,11 +39,46 @@ extension ResolvedRevision {
         if let problem = Self.problem(ofReturningTo: target, from: running, newestKubernetes) {
             return Self.refusal(of: revert, problem)
         }
-        let message =
-            "the cluster's profiles or settings still have a change that was reverted; correct them, or remove "
-            + "spec.revert to try that change again"
-        return .resolved(
-            ResolvedRevision(spec: target.content, warnings: [Finding(.warns, .reverted, message: message)]))
+        return .resolved(ResolvedRevision(spec: target.content, warnings: [Self.keptOut]))
+    }
+
+    private static let keptOut = Finding(
+        .warns, .reverted,
+        message: "a Secret, a host, a pack or an image tag still has a reverted change, which stays out of this cluster"
+    )
+
+    /// Returns the content without those parts of a reverted revision that can be exchanged by themselves.
+    private func undoing(
+        _ layers: [String], of reverted: ClusterRevision, backTo target: ClusterRevision, running: ClusterRevision?
+    ) -> ResolvedRevision {
+        let own = ClusterRevision(json: ["spec": spec.withWholeNumbersAsIntegers])
+        var next = own
+        var bringsBack = false
+        for name in layers {
+            let layer = { (revision: ClusterRevision?) in revision?.layers.first { $0.name == name } }
+            // Other fields of a revision follow from the first two layers and from the images.
+            if let bad = layer(reverted), let index = own.layers.firstIndex(of: bad), let earlier = layer(target),
+                bad.type > .k8s, earlier.images == bad.images
+            {
+                next.layers[index] = earlier
+            } else if layer(running) == layer(target), layer(own) != layer(target) {
+                bringsBack = true
+            }
+        }
+        for path in [["settings", "hosts"], ["settings", "userData"], ["imageDigests"]] {
+            let merged = JSONValue.merging(
+                from: reverted.spec[path: path], to: target.spec[path: path], into: own.spec[path: path],
+                isAtomic: { old, _ in old["key"] != nil || old["name"] != nil })
+            if merged != own.spec[path: path] { next.spec[path: path] = merged }
+        }
+        if next.spec["settings"] == [:] { next.spec["settings"] = nil }
+        var result = self
+        if next != own {
+            result.spec = next.spec
+            result.warnings.insert(Self.keptOut, at: 0)
+        }
+        if bringsBack { result.warnings.insert(.revertEnded, at: 0) }
+        return result
     }
 
     private static func refusal(of revert: Revert, _ message: String) -> Resolution {
@@ -63,21 +103,27 @@ extension ResolvedRevision {
     }
 }
 
+extension ClusterRevision {
+    /// Returns the names of the layers that differ, unless their charts only have another number of their release.
+    public func layerNames(differingFrom other: ClusterRevision) -> [String] {
+        Set((self.layers + other.layers).map { $0.name }).sorted().filter { name in
+            let own = self.layers.first { $0.name == name }
+            let theirs = other.layers.first { $0.name == name }
+            guard let own, let theirs, own.releases != theirs.releases else { return own != theirs }
+            return own.releases.map { $0.input } != theirs.releases.map { $0.input }
+        }
+    }
+}
+
 extension Finding {
-    /// The warning of the first plan after a revert through `spec.revert`.
+    /// The warning of a plan that `spec.revert` cannot keep a reverted change out of.
     public static let revertEnded = Finding(
         .warns, .revertEnded,
-        message: "this change ends spec.revert, so it includes what was reverted and has not been corrected")
+        message:
+            "this update brings back a change that was reverted, unless its Secret, host or pack has been corrected")
 }
 
 extension Resolution {
     /// The problems of an invalid resolution; otherwise empty.
     public var problems: [ProfileProblem] { if case .invalid(let problems) = self { problems } else { [] } }
-}
-
-extension Revert {
-    /// Whether the revision with this name may be the revert's target.
-    public func mayLead(to revision: String) -> Bool {
-        !revision.isEmpty && self.to.hasPrefix("sha256:\(ObjectName.digest(ofRevision: revision))")
-    }
 }

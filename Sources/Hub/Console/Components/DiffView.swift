@@ -1,5 +1,6 @@
 import HTML
 import Reports
+import Revisions
 import WebUI
 
 /// Two texts side by side, with the changed words marked. Long runs of unchanged lines are folded, and a narrow

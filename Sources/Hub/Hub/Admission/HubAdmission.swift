@@ -43,7 +43,7 @@ enum HubAdmission {
             unlessArriving(ApprovalAdmission(rehearses: environment.rehearser != nil)),
             ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
-            QuarantineAdmission(client: client),
+            QuarantineAdmission(client: client), AuthorAdmission(),
             OpenUpdateAdmission(client: client), ClusterRestoreAdmission(client: client, authorizer: access.authorizer),
             HostWriteAdmission(budget: hostBudget), HostResetAdmission(),
             NewProjectAdmission(registry: registry, client: client), PackAdmission(registry: registry),

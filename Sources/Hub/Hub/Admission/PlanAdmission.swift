@@ -20,7 +20,7 @@ final class PlanAdmission: AdmissionPlugin {
     /// The most plans at a time, of one project and of all. Each holds a slot of the API server, which hosts need too.
     private static let limits = (project: 10, all: 40)
     /// The fields of a cluster's spec that no plan depends on. A pause must never wait for a plan.
-    private static let unplanned = [
+    static let unplanned = [
         EdgeCluster.fields.isPaused.key, EdgeCluster.fields.updatePolicy.key, EdgeCluster.fields.healthPolicy.key,
     ]
 

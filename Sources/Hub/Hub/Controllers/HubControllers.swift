@@ -91,7 +91,7 @@ struct HubControllers: Sendable {
     private func reconcilers(_ term: LeadershipTerm, _ resolver: BackgroundResolver) -> [any Reconciler] {
         let gate = ApprovalGate(requiresForecasts: rehearser != nil)
         return Reconcilers.hub(resolver: resolver, gate: gate, readYAML: Self.readYAML)
-            + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
+            + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all + SpecHistoryReconciler.all
             + [
                 HostSystemReconciler(), HostSiteReconciler(fingerprintKey: resolver.fingerprintKey(of:)),
                 SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),

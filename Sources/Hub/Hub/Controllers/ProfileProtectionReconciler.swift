@@ -58,7 +58,7 @@ struct ProfileProtectionReconciler: Reconciler {
         for object in snapshot.list(EdgeCluster.groupKind, namespace: namespace) where !object.isDeleting {
             let cluster = EdgeCluster(object)
             let references: [[String]] = cluster.profiles.map { [$0.name, $0.version] }
-            if seen.insert(references).inserted, needs(cluster) { return true }
+            if seen.insert(references).inserted || !cluster.revertedEdits.isEmpty, needs(cluster) { return true }
         }
         return false
     }

@@ -12,7 +12,7 @@ extension ConsoleDispatcher {
     init(_ hub: HubComponents, api: any RequestHandler, fleet: FleetIndex) async throws {
         let (environment, access) = (hub.environment, hub.access)
         var services = ConsoleServices(
-            authorizer: access.authorizer, userOfToken: { try await access.authenticator.user(ofToken: $0) },
+            authorizer: access.authorizer, userOfToken: { try await access.authenticator.unscopedUser(ofToken: $0) },
             fleet: fleet, time: environment.time, random: environment.random)
         services.endpoint = { try await environment.directory.endpoint() }
         services.media = HostMedia(hub.identity, port: environment.configuration.port)

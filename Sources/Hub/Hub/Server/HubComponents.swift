@@ -151,7 +151,7 @@ extension HubEnvironment {
     ) -> APIServer {
         let settings = APIServer.Configuration(
             registry: .hub, authorizer: access.authorizer, plugins: plugins, version: configuration.version,
-            tokenReviewer: { try await access.authenticator.user(ofToken: $0) },
+            tokenReviewer: { try await access.authenticator.unscopedUser(ofToken: $0) },
             readYAML: { try JSONValue(yaml: $0) })
         return APIServer(settings, store: store, clock: time, random: random)
     }

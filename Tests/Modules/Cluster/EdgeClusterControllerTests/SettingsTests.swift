@@ -96,7 +96,7 @@ struct SettingsTests {
         #expect(host?.task?.type == .bootstrap && host?.running?.osImage.hasSuffix("2.0.0") == hasOtherValues)
     }
 
-    @Test("A revert holds while the inputs keep the change, and ends with the next one")
+    @Test("A revert holds while the inputs keep the change, also in later updates")
     func reverts() throws {
         var world = TestWorld.running()
         func latest() -> ClusterRevision? {
@@ -111,7 +111,7 @@ struct SettingsTests {
         world.approve()
         world.run(rounds: 200) { $0.update?.phase == .completed }
         change("sshAuthorizedKeys", to: [.string(Self.key)], in: &world)
-        #expect(latest()?.layers == second.layers && world.update?.plan.warnings.first?.reason == .revertEnded)
+        #expect(latest()?.layers == first.layers && world.update?.plan.warnings.first?.reason == .reverted)
     }
 
     @Test("An old revision that a site reports, or a restore brings back, does not lower the retention")

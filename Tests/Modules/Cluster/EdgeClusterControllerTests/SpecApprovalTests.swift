@@ -103,6 +103,32 @@ import Testing
         #expect(world.pendingWrites(of: world.hub) == [])
     }
 
+    @Test("A revert's approval aborts the update in progress, and approves only its own revision")
+    func approvesRevert() throws {
+        var world = TestWorld.running()
+        let before = world.edgeCluster
+        let first = try #require(world.hub.get(ClusterRevision.self, before.currentRevision ?? ""))
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run(rounds: 200) { $0.update?.hostStatuses.contains { $0.phase == .done } == true }
+        let bad = try #require(world.update)
+        var planned = world
+        planned.edit { $0.spec = before.spec }
+        planned.run(rounds: 2)
+        let revision = try #require(planned.edgeCluster.latestRevision)
+        world.edit {
+            $0.spec = before.spec
+            $0.spec["revertApproval"] = ["revision": .string(revision), "by": "ada"]
+        }
+        world.run(rounds: 300) { $0.edgeCluster.currentRevision == revision }
+        #expect(world.hub.get(ClusterUpdate.self, bad.name)?.phase == .aborted)
+        let revert = try #require(world.hub.get(ClusterUpdate.self, revision))
+        #expect(revert.approval.approver == "ada" && revert.author == "ada" && revert.title.hasPrefix("Revert: "))
+        #expect(world.hub.get(ClusterRevision.self, revision)?.digest == first.digest)
+        world.setVariable("web", "two")
+        world.run(rounds: 10)
+        #expect(world.update?.phase == .pendingApproval)
+    }
+
     @Test("Downtime is approved with the same digest, and the update waits until it is")
     func approvesDowntime() throws {
         var world = TestWorld.running(["a"])

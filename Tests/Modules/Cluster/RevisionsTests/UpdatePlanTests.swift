@@ -45,6 +45,19 @@ struct UpdatePlanTests {
         #expect(workloads.hosts.allSatisfy { $0.impact == .noOp })
     }
 
+    @Test("The title names versions first, then the changed values without their contents")
+    func titlesChanges() {
+        #expect(plan { $0["k8s"].packVersion = "1.33.7" }.title == "Kubernetes 1.33.6 → 1.33.7")
+        #expect(plan { $0["metallb"].values = ["speaker": ["token": "secret"]] }.title == "metallb: speaker.token")
+        #expect(plan { $0.layers.removeLast() }.title == "Remove metallb")
+        let many = plan {
+            $0["cni"].values = ["a": 1]
+            $0["csi"].packVersion = "3.6.0"
+            $0["metallb"].packVersion = "0.16.0"
+        }
+        #expect(many.title == "portworx 3.5.0 → 3.6.0; metallb 0.15.2 → 0.16.0 and 1 more")
+    }
+
     @Test("The plan reports what cannot be undone")
     func listsIrreversibleSteps() {
         #expect(plan { $0["k8s"].packVersion = "1.33.7" }.irreversible.isEmpty)
@@ -140,6 +153,7 @@ struct UpdatePlanTests {
         #expect(
             one.text == """
                 Cluster berlin: berlin-1-1-aaaaaaaaaa -> berlin-1-2-bbbbbbbbbb
+                Title: OS 2.1.0 → 2.2.0; metallb: speaker.logLevel
                 Impact: Repave, every host is repaved, the control plane first
 
                 ~ os (os, profile infrastructure): Repave

@@ -1,5 +1,6 @@
 import HTML
 import Reports
+import Revisions
 import Testing
 import WebUI
 

@@ -32,6 +32,11 @@ struct ClusterApprovalAdmissionTests {
             #expect(error?.reason == .forbidden && error?.message.contains("clusterupdates") == true)
             cluster = try await ada.update(cluster, by: "test")
         }
+        cluster.spec["revertApproval"] = ["revision": "shop-1-3-c", "by": "linus"]
+        let refusal = await #expect(throws: StatusError.self) { _ = try await grace.update(cluster, by: "test") }
+        #expect(refusal?.reason == .forbidden)
+        cluster = try await ada.update(cluster, by: "test")
+        #expect(cluster.revertApproval?.approver == "ada")
         cluster.json["spec", "paused"] = true
         cluster = try await grace.update(cluster, by: "test")
         cluster.json["spec", "update"] = nil
