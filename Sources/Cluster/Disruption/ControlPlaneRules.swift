@@ -26,7 +26,7 @@ struct ControlPlaneRules {
         guard let leaving = hosts.first(where: { $0.availability == .leaving }), var wait = leaving.problem else {
             return .allowed
         }
-        wait.message = "\(host) stays up until \(leaving.name) has left the control plane"
+        wait.message = "\(host) is not drained until \(leaving.name) has left the control plane"
         return .blocked(wait)
     }
 
@@ -73,7 +73,7 @@ struct ControlPlaneRules {
         guard voting.contains(host), let other else { return .allowed }
         return .blocked(
             Wait(
-                .hostDisrupted, "\(host) keeps its vote while \(other.name) may go down", on: other.key,
+                .hostDisrupted, "\(host) remains an etcd voter while \(other.name) may go down", on: other.key,
                 unblockedBy: other.maintenance?.unblockedBy ?? "\(other.name) is back, or has left"))
     }
 

@@ -46,7 +46,7 @@ public struct SitePower: Component {
             Wait(
                 .powerFailed, "cannot switch \(order.host) \(order.isOn ? "on" : "off"): \(failure.message)",
                 on: EdgeHost.key(namespace: namespace, name: order.host),
-                unblockedBy: "the management controller in its spec.bmc responds, and accepts the credentials")
+                unblockedBy: "the BMC in its spec.bmc responds, and accepts the credentials")
         }
         try await change { [now = time.now] in $0.setWaits(waits, by: Self.author, now: now) }
     }

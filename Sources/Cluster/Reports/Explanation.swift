@@ -30,10 +30,13 @@ public struct Explanation: Sendable {
         let verb = site.isUnreachable ? "were" : "are"
         let hosts = "\(cluster.readyHosts) of \(cluster.desiredHosts) hosts \(verb) ready"
         let state = site.isShutDown ? "shut down" : cluster.phase.rawValue
-        summary = "\(cluster.name) is \(state); \(hosts); health \(status.health.level.rawValue)"
+        summary = "\(cluster.name) is \(state); \(hosts); health \(cluster.healthLabel)"
         self.site = site
         drilled = cluster.restoreDrill == nil ? nil : cluster
-        findings = (cluster.lastKnownHealth?.findings ?? []).map { "\($0.level.rawValue): \($0.message)" }
+        findings = Fault.all(in: cluster.lastKnownHealth?.findings ?? []).map {
+            "\($0.cause.reason?.rawValue ?? $0.cause.level.label): \($0.message)"
+        }
+        findings += cluster.keptOut.map { "Reverted: \($0)" }
         if case .aborted(let update) = status.outcome {
             let remedy = ClusterOutcome.remedy(afterAbortIn: cluster)
             findings.append("update \(update) was aborted, but its revision is still requested: \(remedy)")

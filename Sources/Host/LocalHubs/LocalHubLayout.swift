@@ -58,7 +58,7 @@ public struct LocalHubLayout: Sendable {
         return words + storeOptions
     }
 
-    /// Returns the arguments of etcd; `nil` if the host is no member.
+    /// Returns the arguments of etcd; `nil` if the host is not a member.
     func storeArguments(_ placement: HubPlacement) -> [String]? {
         let roles: [HubPlacement.Role] = [.migrating, .learner, .voter, .recovering]
         guard roles.contains(placement.role) else { return nil }

@@ -32,8 +32,13 @@ public struct ActionRecorder: RequestHandler {
         if key.name.isEmpty { key.name = document.objectName }
         let isMerge = request.contentType == "application/merge-patch+json"
         let patch = isMerge ? try? JSONValue(parsing: request.body) : nil
+        // The second write of one edit only hands its fields to their manager.
+        if patch?["metadata", "managedFields"] != nil, patch?["spec"] == nil { return response }
         let action = document.status == 201 ? "created" : patch.flatMap(Self.action(of:)) ?? info.pastTense
-        timeline.record(actionOf: request.user.name, "\(action) the \(definition.kind) \(key.name)", in: cluster ?? key)
+        let update = key.kind == ClusterUpdate.groupKind ? try? JSONValue(parsing: document.body) : nil
+        let title = update.flatMap { ClusterUpdate(json: $0).plan.title }
+        let object = title.map { "update \"\($0)\"" } ?? "\(definition.kind) \(key.name)"
+        timeline.record(actionOf: request.user.name, "\(action) the \(object)", in: cluster ?? key)
         return response
     }
 
@@ -44,6 +49,7 @@ public struct ActionRecorder: RequestHandler {
             ("maintenance", "started the maintenance of", "ended the maintenance of"),
         ]
         if patch["spec", "approval"]?.objectValue != nil { return "approved" }
+        if patch["spec", "revertApproval"]?.objectValue != nil { return "reverted an update of" }
         let spec = Array(patch["spec"]?.objectValue?.keys ?? [])
         if let (name, on, off) = switches.first(where: { spec == [$0.0] }),
             let verb = patch["spec", name] == true ? on : off

@@ -167,7 +167,7 @@ extension ClusterNotification {
         self.state = .event
         self.name = "Update\(update.phase.rawValue)"
         self.severity = update.phase == .halted ? .warning : .info
-        self.message = "the update \(update.name) \(event)".asNotificationText
+        self.message = "the update \(update.citation) \(event)".asNotificationText
         self.updateName = update.name
     }
 }

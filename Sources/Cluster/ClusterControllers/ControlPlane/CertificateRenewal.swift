@@ -119,7 +119,7 @@ struct CertificateRenewal {
         let offsets = [host.machine.clock?.siteOffset, host.machine.clock?.hubOffset].compactMap(\.self)
         if offsets.contains(where: { $0.magnitude >= Self.toleratedClockOffset }) {
             return Wait(
-                .clockSkew, "\(host.name) would date its new certificates by a clock that is wrong",
+                .clockSkew, "\(host.name) would issue certificates with a wrong clock",
                 on: host.machine.key,
                 unblockedBy: "its clock agrees with those of the site and the hub (docs/how-to/keep-time.md)")
         }

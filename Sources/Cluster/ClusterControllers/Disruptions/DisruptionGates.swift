@@ -127,7 +127,7 @@ struct DisruptionGates {
         }
         return started.map {
             Wait(
-                .systemPodStarting, "\(host.hostName) stays up for now: \($0.name) has just started", on: $0.key,
+                .systemPodStarting, "\(host.hostName) is not drained yet: \($0.name) has just started", on: $0.key,
                 unblockedBy: "the pod has been ready for \(Self.proxyStartTime.goNotation)")
         }
     }

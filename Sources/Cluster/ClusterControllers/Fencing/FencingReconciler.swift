@@ -162,7 +162,7 @@ public struct FencingReconciler: Reconciler {
     }
 
     private static func advice(_ host: String) -> String {
-        "a person who has made sure that it is off runs `kubectl annotate node \(host) \(confirmation)=true`"
+        "an operator confirms that it is off, with `kubectl annotate node \(host) \(confirmation)=true`"
     }
 
     private func wait(_ view: MachineView, _ state: String, until remedy: String, _ decision: inout Decision) {

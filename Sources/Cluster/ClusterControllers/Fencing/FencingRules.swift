@@ -34,10 +34,10 @@ struct FencingRules {
         }
         let addresses = (scope.edgeCluster?.bmcs ?? [:]).mapValues { $0.address.lowercased().split(separator: "/") }
         guard let own = addresses[view.host] else {
-            return ("it has no management controller", "its EdgeHost has spec.bmc")
+            return ("it has no BMC", "its EdgeHost has spec.bmc")
         }
         guard addresses.values.count(where: { $0 == own }) > 1 else { return nil }
-        return ("another host has the same spec.bmc.address", "each EdgeHost names its own management controller")
+        return ("another host has the same spec.bmc.address", "each EdgeHost names its own BMC")
     }
 
     private func isRebooting(_ view: MachineView) -> Bool {

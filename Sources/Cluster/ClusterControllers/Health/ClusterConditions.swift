@@ -61,7 +61,7 @@ public struct ClusterConditions {
         let why = ": see status.health.reasons"
         switch cluster.health?.level ?? .unknown {
         case .green, .yellow: return (.isTrue, (.running, "the cluster is running"))
-        case .red: return (.isFalse, (.healthRed, "the cluster's health is Red" + why))
+        case .red: return (.isFalse, (.healthRed, "the cluster is unhealthy" + why))
         case .unknown: return (.unknown, (.healthUnknown, "the cluster's health is unknown" + why))
         }
     }

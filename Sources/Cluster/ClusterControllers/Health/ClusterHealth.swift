@@ -30,7 +30,8 @@ struct ClusterHealth {
         let noHosts = Finding(level: .unknown, reason: .noHosts, message: "no host has started to join the cluster")
         let groups: [[Finding]] = [
             hosts.isEmpty ? [noHosts] : ofHosts, Self.datastore(scope),
-            Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
+            Self.pods(scope).map { Self.attributed($0, scope, layers) },
+            layers.flatMap(Self.findings(of:)), Self.updates(scope), Self.certificates(scope),
             Self.cas(hosts, now: now),
             Self.endpoint(scope), Self.shutdown(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [],
@@ -115,7 +116,7 @@ struct ClusterHealth {
         else { return nil }
         return Finding(
             level: .yellow, reason: .nodeCordoned,
-            message: "somebody has cordoned the node \(node.name), so it gets no new pods")
+            message: "the node \(node.name) is cordoned (SchedulingDisabled)")
     }
 
     private static func shutdown(_ scope: ClusterScope) -> [Finding] {
@@ -246,7 +247,7 @@ struct ClusterHealth {
     private static func stuckContainer(_ container: JSONValue, in pod: Pod) -> Finding? {
         let (reason, problem): (HealthStatus.Reason, String)
         switch container["state", "waiting", "reason"]?.stringValue ?? crashReason(of: container, in: pod) {
-        case "CrashLoopBackOff": (reason, problem) = (.crashLoopBackOff, "keeps crashing")
+        case "CrashLoopBackOff": (reason, problem) = (.crashLoopBackOff, "keeps crashing" + exitCode(of: container))
         case "CreateContainerConfigError", "CreateContainerError":
             (reason, problem) = (.createContainerError, "cannot be created: configuration or files are missing")
         default: return nil
@@ -257,6 +258,11 @@ struct ClusterHealth {
             message: "the container \(name) of the pod \(pod.namespace)/\(pod.name) \(problem)")
     }
 
+    private static func exitCode(of container: JSONValue) -> String {
+        guard let run = container["state", "terminated"] ?? container["lastState", "terminated"] else { return "" }
+        return run["reason"] == "OOMKilled" ? " (OOMKilled)" : " (exit code \(run["exitCode"]?.intValue ?? 0))"
+    }
+
     /// Between two starts, the kubelet may report a crashing container as terminated instead of waiting.
     private static func crashReason(of container: JSONValue, in pod: Pod) -> String? {
         let hasFailed = (container["state", "terminated", "exitCode"]?.intValue ?? 0) != 0
@@ -264,7 +270,25 @@ struct ClusterHealth {
         return hasFailed && startsAgain && (container["restartCount"]?.intValue ?? 0) >= 3 ? "CrashLoopBackOff" : nil
     }
 
-    private static func layer(_ layer: LayerPlan.Layer) -> [Finding] {
+    /// Returns a finding about a pod with that pod's workload and layer.
+    private static func attributed(_ finding: Finding, _ scope: ClusterScope, _ layers: [LayerPlan.Layer]) -> Finding {
+        guard let key = finding.subject?.key, let pod = scope.snapshot[key] else { return finding }
+        var attributed = finding
+        let workload = Pod(pod).workload
+        attributed.workload = HealthStatus.Subject(workload)
+        attributed.layer = layers.first { $0.objects.contains { $0.key == workload } }?.name
+        return attributed
+    }
+
+    private static func findings(of layer: LayerPlan.Layer) -> [Finding] {
+        problems(of: layer).map { problem in
+            var finding = problem
+            finding.layer = layer.name
+            return finding
+        }
+    }
+
+    private static func problems(of layer: LayerPlan.Layer) -> [Finding] {
         if let wait = layer.missingContent ?? layer.failedHook {
             return [Finding(level: .yellow, reason: .layerNotReady, message: wait.message)]
         }
@@ -291,5 +315,18 @@ struct ClusterHealth {
         guard let update = scope.activeUpdate, update.phase == .halted else { return [] }
         let message = update.condition(.halted)?.message ?? "the update \(update.name) has halted"
         return [Finding(level: .yellow, reason: .updateHalted, message: message)]
+    }
+}
+
+extension Pod {
+    /// The object that users would change: the pod's Deployment, its other controller, or else the pod itself.
+    fileprivate var workload: ObjectKey {
+        guard let owner = controllerReference, !isMirror else { return key }
+        let hash = label("pod-template-hash").map { "-" + $0 }
+        if owner.kind == "ReplicaSet", let hash, owner.name.hasSuffix(hash) {
+            return Deployment.key(namespace: namespace, name: String(owner.name.dropLast(hash.count)))
+        }
+        let group = String(owner.apiVersion.split(separator: "/").dropLast().joined())
+        return ObjectKey(GroupKind(group, owner.kind), namespace: namespace, name: owner.name)
     }
 }

@@ -173,12 +173,28 @@ public struct ClusterStatusReconciler: Reconciler {
         status.name = layer.name
         status.isReady = waits.isEmpty
         status.message = layer.isRetired ? "the layer has been removed" : waits.first?.message
+        status.workloads = layer.objects.lazy.compactMap { $0.live.flatMap(workload) }.prefix(LayerStatus.listLimit)
+            .map { $0 }
         status.leftBehind = layer.leftBehind.map(\.key.description)
         status.amended = layer.objects.filter { $0.origin == .amended }.prefix(LayerStatus.listLimit).map(
             \.key.description)
         status.unknownOrigin = layer.objects.filter { $0.origin == .unknown }.prefix(LayerStatus.listLimit).map(
             \.key.description)
         return status
+    }
+
+    private static func workload(_ object: Unstructured) -> LayerStatus.Workload? {
+        let kind = object.groupKind
+        guard kind.group == APIGroup.apps, ["Deployment", "StatefulSet", "DaemonSet"].contains(kind.kind) else {
+            return nil
+        }
+        return LayerStatus.Workload {
+            $0.kind = kind.kind
+            $0.namespace = object.namespace
+            $0.name = object.name
+            $0.ready = (object.status["readyReplicas"] ?? object.status["numberReady"])?.intValue ?? 0
+            $0.desired = (object.spec["replicas"] ?? object.status["desiredNumberScheduled"])?.intValue ?? 0
+        }
     }
 
     private func gatherWaits(_ scope: ClusterScope) -> [Wait] {

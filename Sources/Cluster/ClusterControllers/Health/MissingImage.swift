@@ -47,15 +47,15 @@ struct MissingImage {
     }
 
     private func remedy(layers: [RevisionLayer]) -> String {
-        let push = "bring it to the hub with `corbel bundle push` or `corbel image push`, approve the update"
+        let push = "bring it to the hub with `corbel bundle push` or `corbel image push`"
         switch (cause, layers.first { $0.images.contains { $0 == name || name.hasPrefix("\($0)@") } }) {
         case (.invalidName, _): return "correct its name, which is invalid"
         case (.pullForbidden, _): return "change imagePullPolicy from Never to IfNotPresent"
         case (.pullFails, let layer?):
-            return "the layer \(layer.name) lists it, so check its name, \(push), and check the site's link to the hub"
+            return "the layer \(layer.name) lists it, so check its name; if the hub lacks it, \(push)"
         case (.pullFails, nil):
             return "no layer lists it, so it must come from its own registry; if the site cannot reach that, add the "
-                + "image to pack.content.images in the values of a layer, and \(push)"
+                + "image to pack.content.images in the values of a layer, \(push), and approve the update"
         }
     }
 }

@@ -89,7 +89,7 @@ struct BootstrapContent {
         return Wait(
             .userDataMissing, "the Secret \(document), which the hub creates from \(name), is missing",
             on: Secret.key(namespace: scope.namespace, name: document),
-            unblockedBy: "the hub has read the Secret \(name), and the link to the site is up")
+            unblockedBy: "the hub has read the Secret \(name), and the site is connected to the hub")
     }
 
     func secret(over present: Secret?) -> Secret {

@@ -220,7 +220,7 @@ public struct HostMachineReconciler: Reconciler {
             return decision.wait(
                 Wait(
                     .hostPendingReset, "the hub has not acknowledged an earlier reset of \(host.hostName)",
-                    on: host.key, since: host.deletionTimestamp, unblockedBy: "the link to the hub is up"))
+                    on: host.key, since: host.deletionTimestamp, unblockedBy: "the site is connected to the hub"))
         }
         var status = edgeCluster
         status.pendingReset.append(host.hostName)

@@ -34,7 +34,7 @@ extension LayerPlan.Layer {
         return Wait(
             .secretMissing, "the layer \(name) needs values that are missing: \(names)",
             unblockedBy: own
-                ? "the link copies the layer's Secret from the hub"
+                ? "the layer's Secret is synchronized from the hub"
                 : "the Secrets of spec.variablesFrom have entries for \(names)")
     }
 
@@ -78,7 +78,9 @@ extension LayerPlan.Layer {
         }
         if let wait = unlistedWait(among: objects.map(\.key)) { return wait }
         if let resize = objects.compactMap(\.resize).first { return resize.wait }
-        return unestablished.map { wait(forReadinessOf: $0.key, blocker: "its kind is not served yet") }
+        return unestablished.map {
+            wait(forReadinessOf: $0.key, blocker: "the CustomResourceDefinition is not Established yet")
+        }
     }
 
     private var hookWait: Wait? {

@@ -16,7 +16,7 @@ enum LayerReadiness {
         case (APIGroup.apps, "StatefulSet"): stale(object) ?? statefulSet(object)
         case (APIGroup.apps, "DaemonSet"): stale(object) ?? daemonSet(object, in: snapshot)
         case ("apiextensions.k8s.io", "CustomResourceDefinition"):
-            object.isTrue(.established) ? nil : "its kind is not served yet"
+            object.isTrue(.established) ? nil : "the CustomResourceDefinition is not Established yet"
         case (APIGroup.core, "Namespace"):
             object.json["status", "phase"]?.stringValue == "Terminating" ? "it is being deleted" : nil
         default: nil
@@ -64,7 +64,7 @@ enum LayerReadiness {
 
     /// Returns a blocker if the status describes an older generation.
     private static func stale(_ object: Unstructured) -> String? {
-        object.observedGeneration < object.generation ? "its controller has not seen the change yet" : nil
+        object.observedGeneration < object.generation ? "waiting for the spec update to be observed" : nil
     }
 
     private static func deployment(_ object: Unstructured) -> String? {
@@ -73,7 +73,7 @@ enum LayerReadiness {
         if updated < wanted { return "\(updated) of \(wanted) pods run the new version" }
         // `updatedReplicas` counts a pod as soon as it is created, and `availableReplicas` may count old pods.
         let old = count(object, "replicas") - updated
-        if old > 0 { return "\(old) of its pods still run the old version" }
+        if old > 0 { return "\(old) of its pods are old replicas" }
         let available = count(object, "availableReplicas")
         // The condition depends on `maxUnavailable`, which may allow all pods to be missing.
         let isEnough = available > 0 && object.isTrue(.available)

@@ -44,7 +44,7 @@ struct VolumeResize {
             return refused
         }
         return Wait(
-            .applyingLayer, "the volumes of \(statefulSet.key) get another size", on: statefulSet.key,
-            unblockedBy: "its claims are large enough, and it has been replaced without its pods")
+            .applyingLayer, "the volumes of \(statefulSet.key) are being resized", on: statefulSet.key,
+            unblockedBy: "its PersistentVolumeClaims are expanded, and it is recreated with --cascade=orphan")
     }
 }

@@ -137,7 +137,7 @@ struct MachineView {
     private func networkWait(_ node: Node) -> Wait {
         let layer = scope.revision?.layers.first { $0.type == .cni }?.name ?? "cni"
         return Wait(
-            .nodeNotReady, "the node \(host) has no network for its pods until the layer \(layer) runs there",
+            .nodeNotReady, "the node \(host) has no pod network (CNI) until the layer \(layer) runs there",
             on: node.key,
             since: node.condition(.ready)?.lastTransitionTime,
             unblockedBy: "the pods of the layer \(layer) run on \(host)")

@@ -226,7 +226,7 @@ public struct ClusterUpdateReconciler: Reconciler {
         let message =
             task?.phase == .done
             ? "\(failed.host) runs its previous OS image again, because the new one no longer boots"
-            : "\(failed.host) \(what); the cause lies with \(cause): \(detail)"
+            : "\(failed.host) \(what); caused by \(cause): \(detail)"
         status.halt(reason: task?.phase == .reverted ? .hostReverted : .hostFailed, message: message, now: now)
         decision.wait(haltWait(rollout, update, message))
     }

@@ -165,7 +165,7 @@ struct UpdateEtcdSnapshot {
 
     private func wait(on key: ObjectKey, _ host: String) -> Wait {
         Wait(
-            .takingSnapshot, "etcd is being saved on \(host) before the control plane changes",
+            .takingSnapshot, "an etcd snapshot is being taken on \(host) before the control plane changes",
             on: key,
             unblockedBy: "the agent of \(host) finishes its task SnapshotDatastore")
     }

@@ -2,7 +2,7 @@ import ClusterControllers
 public import CorbelAPI
 import Revisions
 
-/// The site properties that the hub wants a host to have while it is no member of a cluster: those of its EdgeHost,
+/// The site properties that the hub wants a host to have while it is not a member of a cluster: those of its EdgeHost,
 /// and those of the current revision of a cluster that has claimed it.
 public struct DesiredSite {
     private let host: EdgeHost

@@ -3,7 +3,7 @@ public import ControlLoop
 public import CorbelAPI
 import Revisions
 
-/// Gives a host that is no member of a cluster a task for its site properties, and turns its reports into the condition
+/// Gives a host that is in no cluster a task for its site properties, and turns its reports into the condition
 /// `SiteApplied`. The updates of its cluster change the properties of a member.
 ///
 ///     the host                                             task        SiteApplied

@@ -82,7 +82,7 @@ public struct PivotImport: Sendable {
             return .wait(
                 Wait(
                     .pivotCommit, "the hub has not committed the pivot yet", on: cluster.key,
-                    unblockedBy: "the link to the hub is up"))
+                    unblockedBy: "the site is connected to the hub"))
         }
         return .report(digest: digest)
     }

@@ -52,13 +52,13 @@ extension PivotStatus {
             .pivotImport, "the first control-plane host has not reported yet that it has the cluster's objects",
             on: cluster.key, since: self.since,
             unblockedBy:
-                "the link to the first control-plane host is up, and its API server responds; or, if that host is "
+                "the first control-plane host is connected, and its API server responds; or, if that host is "
                 + "permanently lost, the cluster is deleted and created again")
     }
 
     func releaseWait(on cluster: EdgeCluster) -> Wait {
         Wait(
-            .pivotRelease, "the site has not reported yet that its objects are no longer paused",
-            on: cluster.key, since: self.since, unblockedBy: "the link to the site is up")
+            .pivotRelease, "the site's controllers are taking over",
+            on: cluster.key, since: self.since, unblockedBy: "the site is connected to the hub")
     }
 }

@@ -55,7 +55,7 @@ extension RestoredCluster {
         }
         return (
             "its site has not yet reported what it runs",
-            "the link to the site is up; or, if the whole control plane was replaced after the backup, "
+            "the site is connected to the hub; or, if the whole control plane was replaced after the backup, "
                 + "\(confirmation(of: ["control-plane/NAME"])); or, if \(remedyWithoutSite)"
         )
     }

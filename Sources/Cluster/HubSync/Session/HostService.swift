@@ -8,6 +8,8 @@ public enum HostService: Sendable, Hashable {
     case journal(JournalQuery)
     /// Sends a ``HostDiagnosis`` as JSON.
     case diagnosis
+    /// Sends ``HostProcesses`` as JSON.
+    case processes
     /// Starts one of the units of a ``HostDiagnosis``. Sends nothing, or why that has failed.
     case start(unit: String)
     /// Receives a ``PowerRequest`` for a neighbour, and sends `{"power": STATE}`.
@@ -22,11 +24,13 @@ public enum HostService: Sendable, Hashable {
         case "shell": self = .shell(user: sent.user)
         case "journal": self = .journal(try JournalQuery { json[$0]?.stringValue })
         case "diagnosis": self = .diagnosis
+        case "processes": self = .processes
         case "start": self = .start(unit: sent.unit)
         case "power": self = .power
         case "install": self = .install
         default:
-            throw StatusError(.badRequest, "the service must be shell, journal, diagnosis, start, power or install")
+            throw StatusError(
+                .badRequest, "the service must be shell, journal, diagnosis, processes, start, power or install")
         }
     }
 
@@ -40,6 +44,7 @@ public enum HostService: Sendable, Hashable {
             sent.name = "journal"
             for (name, value) in query.parameters { sent.json[name] = .string(value) }
         case .diagnosis: sent.name = "diagnosis"
+        case .processes: sent.name = "processes"
         case .power: sent.name = "power"
         case .install: sent.name = "install"
         case .start(let unit):

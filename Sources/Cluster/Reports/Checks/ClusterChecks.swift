@@ -85,7 +85,7 @@ public struct ClusterChecks {
         }
         return .failure(
             name, outage,
-            hint: "check the site's power and its link; if only the link is down, the site keeps working")
+            hint: "check the site's power and uplink; if only the uplink is down, the site keeps working")
     }
 
     private var decision: CheckResult {

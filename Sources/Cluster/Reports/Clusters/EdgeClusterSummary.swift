@@ -41,7 +41,7 @@ public struct EdgeClusterSummary: Sendable {
     /// One line with the phase, the ready hosts, the health and the first wait.
     public var text: String {
         let wait = waits.first.map { "; waiting: \($0.message)" } ?? ""
-        return "\(cluster.name): \(cluster.phase.rawValue), \(readiness), health \(health.level.rawValue)\(wait)"
+        return "\(cluster.name): \(cluster.phase.rawValue), \(readiness), health \(cluster.healthLabel)\(wait)"
     }
 
     /// The ready hosts out of the desired ones, such as `2 of 3 hosts ready`.

@@ -115,7 +115,7 @@ public enum SiteConnectivity: Sendable, Hashable {
             let message = cluster.health?.findings.first?.message ?? "no host is reachable"
             return RecordedWait(
                 reason: .siteUnreachable, message: message, since: since,
-                unblockedBy: "the site's power and link are back, or a permanently lost site is restored with "
+                unblockedBy: "the site has power and reconnects, or a permanently lost site is restored with "
                     + "`corbel cluster restore \(target)`, or abandoned with `corbel cluster force-detach \(target)`"
                     + "; a restore loses all changes since its snapshot, and a force-detach all data")
         }

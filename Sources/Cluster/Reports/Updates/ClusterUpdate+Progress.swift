@@ -4,11 +4,11 @@ import Revisions
 
 extension ClusterUpdate {
     /// A sentence with the phase and the number of updated hosts.
-    public var sentence: String { "update \(name) of \(self.clusterName) is \(phaseText); \(completion)" }
+    public var sentence: String { "update \(citation) of \(self.clusterName) is \(phaseText); \(completion)" }
 
     /// The updated hosts out of all affected ones, such as `1 of 3 hosts are done`.
     public var completion: String {
-        totalHosts == 0 ? "it changes no host" : "\(self.updatedHosts) of \(totalHosts) hosts are done"
+        totalHosts == 0 ? "no host is affected" : "\(self.updatedHosts) of \(totalHosts) hosts are done"
     }
 
     /// Whether the update awaits approval, and no user has discarded it.

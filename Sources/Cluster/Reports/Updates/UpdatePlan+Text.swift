@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 public import Revisions
 
 extension UpdatePlan {
@@ -20,9 +20,9 @@ extension UpdatePlan {
         let revisions =
             fromRevision.map { $0 == toRevision ? toRevision : "\($0) -> \(toRevision)" }
             ?? "\(toRevision) (new cluster)"
-        let title = "Cluster \(clusterName): \(revisions)"
-        return hasChanges
-            ? [title, "Impact: \(impact.rawValue), \(effect)"] : [title, "No changes to what its hosts run."]
+        let first = "Cluster \(clusterName): \(revisions)"
+        guard hasChanges else { return [first, "No changes to what its hosts run."] }
+        return [first] + (fromRevision == nil ? [] : ["Title: \(title)"]) + ["Impact: \(impact.rawValue), \(effect)"]
     }
 
     /// After an interrupted rollout, some hosts may be up to date already.
@@ -75,7 +75,7 @@ extension UpdatePlan {
 
     private func differenceLines(_ change: PlanRecord.Change) -> [String] {
         ObjectDiff(change)?.lines(titled: change.path, isFolded: isFolded)
-            ?? ["    \(change.path): \(display(change.from)) -> \(display(change.to))"]
+            ?? ["    \(change.difference)"]
     }
 
     private var createdLines: [String] {
@@ -104,12 +104,17 @@ extension UpdatePlan {
     private func list(_ title: String, _ items: [String]) -> [String] {
         items.isEmpty ? [] : ["\(title):"] + items.map { "    \($0)" }
     }
+}
 
-    private func display(_ value: JSONValue?) -> String {
-        guard let value else { return "none" }
-        let text = value.stringValue.map { $0.contains("\n") ? value.encodedText : $0 } ?? value.encodedText
-        return text.count <= 120 ? text : "\(text.prefix(117))..."
-    }
+extension PlanRecord.Change {
+    /// The path and both values in one line, such as `version: 1.0.0 -> 1.1.0`.
+    public var difference: String { "\(self.path): \(display(self.from)) -> \(display(self.to))" }
+}
+
+private func display(_ value: JSONValue?) -> String {
+    guard let value else { return "none" }
+    let text = value.stringValue.map { $0.contains("\n") ? value.encodedText : $0 } ?? value.encodedText
+    return text.count <= 120 ? text : "\(text.prefix(117))..."
 }
 
 extension Impact {

@@ -57,7 +57,7 @@ public struct WorkloadState: Sendable, Hashable {
 
     private static func ending(of run: JSONValue) -> String {
         let reason = run["reason"]?.stringValue.flatMap { ["Error", "Completed"].contains($0) ? nil : " (\($0))" }
-        return "ended with exit code \(run["exitCode"]?.intValue ?? 0)\(reason ?? "")"
+        return "exited with code \(run["exitCode"]?.intValue ?? 0)\(reason ?? "")"
     }
 
     private static func state(of pod: Pod) -> WorkloadState {

@@ -41,6 +41,8 @@ struct UserConnections: Sendable {
                 try await HostShell(record: record, effects: effects, logger: logger).serve(user, of: name)
             case .journal(let query): try await JournalReader(query: query, effects: effects).serve(user)
             case .diagnosis: try await user.sendAll(diagnostics.diagnosis().json.encoded)
+            case .processes:
+                try await user.sendAll(ProcessSampler(files: effects.files, time: effects.time).measure().json.encoded)
             case .power: try await neighbours.switchPower(for: user)
             case .install: try await neighbours.install(for: user)
             case .start(let unit):

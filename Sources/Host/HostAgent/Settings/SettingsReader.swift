@@ -119,10 +119,10 @@ struct SettingsReader: Sendable {
     /// Saves the settings for a repair: the host's current ones, with those of a revision from the hub.
     ///
     /// - Parameter secret: The hub's Secret with the secret values of the cluster's settings.
-    /// - Throws: `invalid` if the host is no member of the revision's cluster, or the Secret lacks a value.
+    /// - Throws: `invalid` if the host is not a member of the revision's cluster, or the Secret lacks a value.
     func prepare(forRepairWith revision: ClusterRevision, secret: Secret? = nil) async throws {
         guard let current = try await record.settings()?.last, current.cluster == revision.clusterName else {
-            throw StatusError(.invalid, "the host is no member of the cluster \(revision.clusterName)")
+            throw StatusError(.invalid, "the host is not a member of the cluster \(revision.clusterName)")
         }
         guard var next = current.updated(to: revision, of: configuration.name, secret: secret) else {
             throw StatusError(.invalid, "the hub lacks the user data or the proxy's credentials of \(revision.name)")

@@ -55,7 +55,7 @@ public struct NodeAccess: Component {
             ]
             let refusal: JSONValue = [
                 "expression": "false", "reason": "Forbidden",
-                "message": "the node's host is revoked, or is no member of this cluster",
+                "message": "the node's host is revoked, or is not a member of this cluster",
             ]
             let policy: JSONValue = [
                 // An error must not stop every write to the cluster. The branch for kubelets cannot fail.

@@ -26,6 +26,6 @@ struct InstanceInvariant: Invariant {
     func checkConverged(_ world: SimulatedWorld) -> [String] {
         let members = world.clusterAtHub(0).members
         return world.provider.instances.filter { !members.contains(world.machines[$0.host].name) }
-            .map { "\($0.name) is no member of the cluster" }
+            .map { "\($0.name) is not a member of the cluster" }
     }
 }

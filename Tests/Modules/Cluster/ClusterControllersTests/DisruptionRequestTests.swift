@@ -160,7 +160,7 @@ struct DisruptionRequestTests {
         world.run(rounds: 200) { $0.now - start > .seconds(300) }
         world.maintain("b", false)
         let end = world.now
-        let isDue = { (world: TestWorld) in world.edgeCluster.waits.contains { $0.message.contains("no management") } }
+        let isDue = { (world: TestWorld) in world.edgeCluster.waits.contains { $0.message.contains("no BMC") } }
         world.run(rounds: 200, until: isDue)
         #expect(isDue(world) && world.now - end >= .seconds(120), "\(world.now - end)")
     }

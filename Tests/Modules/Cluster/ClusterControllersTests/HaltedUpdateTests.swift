@@ -17,7 +17,7 @@ import Testing
         world.run(rounds: 10)
         #expect(world.hostPhases == ["a": "Prepared", "b": "Reverted", "c": "Prepared"])
         #expect(
-            world.update?.condition(.halted)?.message.contains("the cause lies with the \(cause.lowercased())") == true
+            world.update?.condition(.halted)?.message.contains("caused by the \(cause.lowercased())") == true
         )
         #expect(world.site.snapshot.list(Node.self).allSatisfy { $0.isReady && !$0.isUnschedulable })
         #expect(world.clusterAtSite.healthLevel == "Yellow")

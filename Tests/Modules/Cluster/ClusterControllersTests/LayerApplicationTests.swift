@@ -403,7 +403,9 @@ import Testing
         site.establishesDefinitions = false
         site.run()
         #expect(site.server.snapshot.list(Self.pool).isEmpty)
-        #expect(site.waits.contains { $0.hasSuffix("its kind is not served yet") }, "\(site.waits)")
+        #expect(
+            site.waits.contains { $0.hasSuffix("the CustomResourceDefinition is not Established yet") }, "\(site.waits)"
+        )
         site.establishesDefinitions = true
         site.run()
         #expect(site.server.snapshot.list(Self.pool).count == 1)

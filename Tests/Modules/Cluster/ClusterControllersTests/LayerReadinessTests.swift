@@ -21,7 +21,7 @@ import Testing
     /// The desired, existing, updated and available pods; the `Available` condition; and the expected blocker.
     private static let deployments: [(Int, Int, Int, Int, Bool, String?)] = [
         (1, 1, 1, 1, true, nil),
-        (1, 2, 1, 1, true, "1 of its pods still run the old version"),
+        (1, 2, 1, 1, true, "1 of its pods are old replicas"),
         (3, 3, 2, 3, true, "2 of 3 pods run the new version"),
         (3, 3, 3, 2, true, nil),
         (3, 3, 3, 2, false, "2 of 3 pods are available"),
@@ -45,7 +45,7 @@ import Testing
     @Test("The status of an older generation does not count")
     func ignoresStaleStatus() {
         let status: JSONValue = ["observedGeneration": 1, "updatedReplicas": 1, "availableReplicas": 1]
-        #expect(blocker("Deployment", ["replicas": 1], status) == "its controller has not seen the change yet")
+        #expect(blocker("Deployment", ["replicas": 1], status) == "waiting for the spec update to be observed")
     }
 
     @Test(

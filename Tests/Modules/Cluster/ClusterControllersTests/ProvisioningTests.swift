@@ -35,7 +35,7 @@ import Testing
         #expect(world.site.snapshot.list(Machine.self).map(\.name) == ["edge-a"])
         let waits = world.clusterAtSite.json["status", "waits"]?.arrayValue ?? []
         let message = waits.first { $0["reason"] == "NodeNotReady" }?["message"]?.stringValue
-        #expect(message == "the node a has no network for its pods until the layer cni runs there", "\(waits)")
+        #expect(message == "the node a has no pod network (CNI) until the layer cni runs there", "\(waits)")
         world.networkRuns = true
         world.run { $0.edgeCluster.phase == .running }
         #expect(world.edgeCluster.phase == .running)

@@ -68,7 +68,7 @@ import Testing
         pod.set(Condition(.ready, .isTrue, reason: .ready), now: world.now)
         world.site.put(pod)
         world.run(rounds: 1)
-        #expect(world.messages(of: "SystemPodStarting") == ["b stays up for now: kube-proxy-w has just started"])
+        #expect(world.messages(of: "SystemPodStarting") == ["b is not drained yet: kube-proxy-w has just started"])
         world.run { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
     }

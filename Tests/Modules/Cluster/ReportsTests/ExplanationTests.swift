@@ -19,7 +19,7 @@ struct ExplanationTests {
         let cluster = Samples.cluster(["phase": "Pending", "waits": Self.waits])
         let explanation = Explanation(cluster, updates: [], hosts: [], now: now)
         for part in [
-            "site is Pending; 1 of 1 hosts are ready; health Green", "no EdgeHost b has registered",
+            "site is Pending; 1 of 1 hosts are ready; health Healthy", "no EdgeHost b has registered",
             "on:         EdgeHost.corbel.dev default/b", "since:      2m ago", "ends when:  the host b registers",
         ] { #expect(explanation.text.contains(part), "\(part) in \(explanation.text)") }
         let wait = explanation.json["waits"]?.arrayValue?.first
@@ -87,7 +87,7 @@ struct ExplanationTests {
         #expect(
             offline.text.contains("The site has been unreachable for 12m. Everything else is from its last report."))
         #expect(offline.summary.contains("1 of 1 hosts were ready; health Unknown"))
-        #expect(offline.findings == ["Red: etcd has no quorum"])
+        #expect(offline.findings == ["Unhealthy: etcd has no quorum"])
         #expect(offline.waits.map(\.message) == ["unreachable: a"])
         #expect(offline.waits.first?.unblockedBy.contains("`corbel cluster force-detach site -n default`") == true)
         #expect(offline.json["unreachableAgeSeconds"] == 720)

@@ -42,7 +42,7 @@ struct WorkloadTests {
         ]
         let state = WorkloadState(of: pod)
         #expect((state.level, state.label) == (.failing, "CrashLoopBackOff"))
-        #expect(state.detail == "Its last run ended with exit code 137 (OOMKilled).")
+        #expect(state.detail == "Its last run exited with code 137 (OOMKilled).")
     }
 
     @Test("A virtual machine that KubeVirt cannot start is failing, and says why")

@@ -115,7 +115,7 @@ struct LayerSiteTests {
         _ = try await site.patch(key, .merge, body, subresource: subresource, WriteOptions(fieldManager: "test"))
     }
 
-    /// Returns the size of a pool; `nil` if it does not exist, or its kind is not served yet.
+    /// Returns the size of a pool; `nil` if it does not exist, or the CustomResourceDefinition is not Established yet.
     private func size(_ name: String) async -> Int? {
         (try? await site.get(ObjectKey(Self.pool, name: name)))?.spec["size"]?.intValue
     }

@@ -6,7 +6,7 @@ import Testing
 @Suite("Hosts that return after a restore")
 struct SuccessorControllerTests {
     @Test(
-        "A host leaves only for a later cluster that it is no member of",
+        "A host leaves only for a later cluster that it is not a member of",
         arguments: [("lost", 2, true), ("replaced", 2, true), ("lost", 3, false), ("member", 0, false)])
     func recognizesSuccessor(host: String, epoch: Int, leaves: Bool) {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
