@@ -18,7 +18,8 @@ struct ClusterCommand: ParsableCommand {
               corbel cluster list
             """,
         subcommands: [
-            Create.self, List.self, AddHost.self, RemoveHost.self, ReplaceHost.self, AddProfile.self,
+            Create.self, List.self, Upgrade.self, DeleteCluster.self, AddHost.self, RemoveHost.self, ReplaceHost.self,
+            AddProfile.self,
             RemoveProfile.self, SiteKubeconfig.self, ClusterHistory.self, Check.self,
             SupportBundleCommand.self, Export.self, RestoreCluster.self, Move.self, RotateCA.self, Shutdown.self,
             ForceDetachCommand.self, Definition.self,
@@ -32,6 +33,26 @@ struct ClusterCommand: ParsableCommand {
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.list(EdgeCluster.groupKind, "clusters", options)
+        }
+    }
+
+    /// `corbel cluster delete`.
+    struct DeleteCluster: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "delete", abstract: "Delete a cluster, and wait until its hosts are reset and free.",
+            discussion: "  corbel cluster delete shop-1")
+
+        @OptionGroup var options: GlobalOptions
+        @OptionGroup var waiting: WaitOptions
+
+        @Argument(help: "The cluster.", completion: .clusters)
+        var cluster: String
+
+        @Flag(help: "Do not ask for confirmation.")
+        var yes = false
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            try await Delete.run(EdgeCluster.definition.plural, cluster, isConfirmed: yes, options, waiting, context)
         }
     }
 

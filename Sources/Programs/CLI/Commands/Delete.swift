@@ -34,13 +34,20 @@ struct Delete: TerminalCommand {
         guard let name = target.name else {
             throw UserFacingError("delete: the name is missing", hint: "run `corbel delete \(target.kind) NAME`")
         }
+        return try await Self.run(target.kind, name, isConfirmed: yes, options, waiting, context)
+    }
+
+    static func run(
+        _ kind: String, _ name: String, isConfirmed: Bool, _ options: GlobalOptions, _ waiting: WaitOptions,
+        _ context: CommandContext
+    ) async throws -> Int32 {
         try await context.connected(options) { connection in
             let (client, kinds) = try await connection.discovering()
-            let definition = try kinds.resolve(target.kind)
+            let definition = try kinds.resolve(kind)
             let namespace = definition.isNamespaced ? connection.namespace : ""
             let key = ObjectKey(definition.groupKind, namespace: namespace, name: name)
             let object = try await client.get(key)
-            try await confirm(object, context)
+            if !isConfirmed { try await confirm(object, context) }
             try await context.delete(object, client, waiting)
             context.reportDeletion(of: key, definition, waiting, options.output)
         }
@@ -48,8 +55,8 @@ struct Delete: TerminalCommand {
     }
 
     /// Prompts before deleting an EdgeCluster or a Cluster API Cluster, because a typo could wipe a whole site.
-    private func confirm(_ object: Unstructured, _ context: CommandContext) async throws {
-        guard !yes, [EdgeCluster.groupKind, Cluster.groupKind].contains(object.groupKind) else { return }
+    private static func confirm(_ object: Unstructured, _ context: CommandContext) async throws {
+        guard [EdgeCluster.groupKind, Cluster.groupKind].contains(object.groupKind) else { return }
         let hosts = EdgeCluster(object).pools.flatMap { $0.hosts + $0.spares }.joined(separator: ", ")
         let machines =
             EdgeCluster(object).infrastructure == nil ? "" : ", deletes its virtual machines with their disks"

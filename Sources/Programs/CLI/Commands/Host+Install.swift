@@ -23,7 +23,7 @@ extension Host {
             discussion: """
                 A host of the site (--via) or this machine (--listen) serves the installer for as long as the command \
                 runs, and only to the listed machines. A machine with a MAC address boots by PXE, beside the site's \
-                own DHCP server. One without gets a virtual CD from its management controller. A machine whose \
+                own DHCP server. One without gets a virtual CD from its BMC. A machine whose \
                 EdgeHost has `spec.bmc` is restarted for you, which needs --via; switch the others on yourself.
 
                   corbel host install host-4=00:00:5e:00:53:04 --via host-1
@@ -125,7 +125,7 @@ private struct InstallRun: Sendable {
     private struct Target: Sendable {
         let token: RegistrationSecret
         let hasMAC: Bool
-        /// Whether the run restarts the machine through its management controller.
+        /// Whether the run restarts the machine through its BMC (baseboard management controller).
         let isRestarted: Bool
         /// Whether the hub knows another key under this name.
         let hasKey: Bool
@@ -260,7 +260,7 @@ private struct InstallRun: Sendable {
             guard context.time.uptime < deadline else {
                 throw UserFacingError(
                     "\(pending.keys.sorted().joined(separator: ", ")) did not register within \(limit.goNotation)",
-                    hint: "the installer says why on the machine's screen, which its management controller shows")
+                    hint: "the installer says why on the machine's screen, which its BMC shows")
             }
             try await context.time.sleep(for: .seconds(2))
             for (name, target) in pending {

@@ -5,7 +5,7 @@ import Effects
 extension Host {
     struct Power: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Switch a server on or off through its management controller.",
+            abstract: "Switch a server on or off through its BMC (baseboard management controller).",
             discussion: """
                 The EdgeHost needs `spec.bmc`. Another host of the site sends the Redfish request, so this also works \
                 for a server that hangs. `off` and `cycle` cut the power at once; `shutdown` asks the operating \
@@ -59,7 +59,7 @@ extension Connection {
         let given = [("action", action), ("via", via), ("image", image), ("force", isForced ? "true" : nil)]
         let parameters = given.compactMap { name, value in value.map { (name: name, value: $0) } }
         let neighbour = try await connect(to: "power", of: host, parameters, context)
-        context.progress.status("… waiting for the management controller of \(host)")
+        context.progress.status("… waiting for the BMC of \(host)")
         defer { context.progress.end() }
         return try await neighbour.onlyLine()["power"]?.stringValue ?? ""
     }

@@ -16,7 +16,7 @@ struct RolloutCommands: ParsableCommand {
 
               corbel rollout status site
               corbel rollout pause site
-              corbel rollout revert site --approve
+              corbel rollout revert site
             """,
         subcommands: [Status.self, Pause.self, Resume.self, Abort.self, Revert.self])
 

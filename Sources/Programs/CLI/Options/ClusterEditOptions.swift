@@ -138,11 +138,18 @@ struct ClusterEditOptions: ParsableArguments, Sendable {
 
     private func confirm(_ question: String, isRequired: Bool, _ context: CommandContext) async throws {
         if yes || !isRequired && !context.terminal.isInteractive { return }
-        guard context.terminal.isInteractive else {
+        try await context.requireConfirmation(question)
+    }
+}
+
+extension CommandContext {
+    /// - Throws: `UserFacingError` unless there is a terminal, and its user agrees.
+    func requireConfirmation(_ question: String) async throws {
+        guard terminal.isInteractive else {
             throw UserFacingError(
                 "nothing was changed: there is no terminal on which to ask for confirmation", hint: "pass --yes")
         }
-        guard try await context.confirm(question) else { throw UserFacingError("nothing was changed") }
+        guard try await confirm(question) else { throw UserFacingError("nothing was changed") }
     }
 }
 

@@ -26,7 +26,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     @Argument(help: "The cluster.", completion: .clusters)
     var cluster: String
 
-    @Option(help: "The role at the site: admin has full access, and view reads everything except secret values.")
+    @Option(help: "The role at the site: admin has full access, and view reads workloads, nodes and logs.")
     var role = Role.admin
 
     @Option(

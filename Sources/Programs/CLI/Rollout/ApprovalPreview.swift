@@ -15,17 +15,18 @@ struct ApprovalPreview: Sendable {
         let layers = plan.layers.flatMap { layer -> [String] in
             let changes = layer.changes.flatMap { change in
                 ObjectDiff(change)?.lines(titled: change.path, isFolded: true)
-                    ?? ["    \(change.path): \(change.impact.rawValue), rule \(change.ruleID)"]
+                    ?? ["    \(change.difference): \(change.impact.rawValue), rule \(change.ruleID)"]
             }
             return ["  \(layer.name): \(layer.change) (\(layer.impact.rawValue))"] + changes
         }
         let hosts = update.plan.hosts.map(\.name).joined(separator: ", ")
         let title =
             "\(update.name): \(update.plan.impact.rawValue)" + (hosts.isEmpty ? "" : "; hosts in order: \(hosts)")
-        let settings = plan.settings.map { "  \($0.path): \($0.impact.rawValue), rule \($0.ruleID)" }
+        let settings = plan.settings.map { "  \($0.difference): \($0.impact.rawValue), rule \($0.ruleID)" }
         let check = update.forecast?.contentCheck ?? ContentCheck()
         let changes = layers + settings + sentences("package", check.packageChanges)
-        return [title] + sentences("steps", [plan.laterSteps].compactMap(\.self)) + changes
+        return [update.citation, title] + sentences("warning", plan.warnings.map(\.message))
+            + sentences("steps", [plan.laterSteps].compactMap(\.self)) + changes
             + sentences("vulnerabilities", [check.fixes].compactMap(\.self)) + sentences("restarts", plan.restarts)
             + sentences("look closely", plan.highlights) + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))

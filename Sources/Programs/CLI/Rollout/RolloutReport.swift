@@ -41,6 +41,7 @@ struct RolloutReport: Sendable {
         let remainder = ForecastText(update: update).remainder(at: now).map { ", \($0)" } ?? ""
         let header = """
             Update \(update.name) of \(update.clusterName): \(update.phaseText)\(remainder)
+            \(update.citation)
             \(update.fromRevision) -> \(update.toRevision), impact \(update.plan.impact.rawValue)
 
             """

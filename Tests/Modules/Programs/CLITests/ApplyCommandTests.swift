@@ -120,7 +120,7 @@ struct ApplyCommandTests {
             let result = try await run
             #expect(result.code == 0, "\(result)")
             #expect(try result.json["clusters"]?.arrayValue?.first?["outcome"] == "Healthy")
-            #expect(result.progress.contains("site: Running, 1 of 1 hosts ready, health Green"))
+            #expect(result.progress.contains("site: Running, 1 of 1 hosts ready, health Healthy"))
         }
     }
 

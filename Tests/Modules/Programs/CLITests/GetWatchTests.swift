@@ -58,7 +58,7 @@ struct GetWatchTests {
         #expect(results == "NAME\na\nb\n")
     }
 
-    @Test("A watch ends when its output is closed, as in `corbel get ec -w | grep -m 1 Green`")
+    @Test("A watch ends when its output is closed, as in `corbel get ec -w | grep -m 1 Healthy`")
     func endsWhenOutputIsClosed() async throws {
         func event(_ name: String) -> String {
             #"{"type":"ADDED","object":{"columnDefinitions":[{"name":"Name"}],"rows":[{"cells":["\#(name)"]}]}}"#

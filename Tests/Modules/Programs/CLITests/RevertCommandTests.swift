@@ -3,6 +3,7 @@ import CorbelAPI
 import KubeClient
 import Reports
 import ResourceClient
+import Revisions
 import Testing
 
 @testable import CLI
@@ -34,7 +35,13 @@ struct RevertCommandTests {
     private func resolve(_ hub: TestHub, runs: Bool = false) async throws -> ClusterRevision {
         let snapshot = try await hub.planSnapshot()
         let cluster = try #require(snapshot.clusters.first)
-        let revision = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
+        let input = try await snapshot.input(for: cluster)
+        var revision = try await input.plan().revision
+        revision.recordSources(cluster, cluster.profiles.compactMap { $0.profile(among: input.profiles) })
+        for text in input.profiles.compactMap({ SpecRevision(of: $0) }) {
+            _ = try? await hub.client.create(text, by: "test")
+        }
+        revision = try await hub.client.create(revision, by: "test")
         var resolved = Samples.healthy(cluster)
         resolved.latestRevision = revision.name
         if runs { resolved.currentRevision = revision.name }
@@ -48,27 +55,37 @@ struct RevertCommandTests {
         return update
     }
 
+    /// Creates the cluster, applies `change`, and gives its update the `status`. Returns the first revision.
+    private func updateCluster(_ hub: TestHub, with change: String, status: JSONValue) async throws -> ClusterRevision {
+        let made = try await hub.corbel(
+            "apply", "--no-wait", "-f", "-", input: Self.profiles + "---\n" + Self.cluster("1.0.0"))
+        try #require(made.code == 0, "\(made)")
+        let first = try await resolve(hub, runs: true)
+        try await apply(change, hub)
+        let second = try await resolve(hub, runs: status["phase"] == "Completed")
+        let update = try await hub.client.create(update(from: first, to: second), by: "test")
+        try await report(status, on: update.key, hub)
+        return first
+    }
+
+    private func apply(_ text: String, _ hub: TestHub) async throws {
+        let run = try await hub.corbel("apply", "--no-wait", "-f", "-", input: text)
+        try #require(run.code == 0, "\(run)")
+    }
+
+    private func stored(_ hub: TestHub) async throws -> EdgeCluster {
+        EdgeCluster(try await hub.client.get(EdgeCluster.key(namespace: "default", name: "site")))
+    }
+
+    private static let completed: JSONValue = ["phase": "Completed", "startedAt": "2026-01-01T00:00:00Z"]
+
     @Test("Reverting an unstarted change cancels it, and causes no conflict for the next apply")
     func cancelsUnstartedChange() async throws {
         try await TestHub.run { hub in
-            let input = Self.profiles + "---\n" + Self.cluster("1.0.0")
-            let made = try await hub.corbel("apply", "--no-wait", "-f", "-", input: input)
-            try #require(made.code == 0, "\(made)")
-            let first = try await resolve(hub, runs: true)
-            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Self.cluster("1.1.0"))
-            let second = try await resolve(hub)
-            let update = try await hub.client.create(update(from: first, to: second), by: "test")
-
-            #expect(try await hub.corbel("approve", "site", "--no-wait").code == 0)
-            let approved = try await hub.corbel("rollout", "revert", "site", "--yes")
-            #expect(approved.code == 1 && approved.progress.contains("stop it first"), "\(approved)")
-            #expect(try await hub.corbel("rollout", "abort", "site", "--no-wait").code == 0)
-            let stopping = try await hub.corbel("rollout", "revert", "site", "--yes")
-            #expect(stopping.code == 1 && stopping.progress.contains("is being aborted"), "\(stopping)")
-            try await report(["phase": "Aborted"], on: update.key, hub)
-
-            let shown = try await hub.corbel("rollout", "revert", "site")
-            #expect(shown.code == 0 && shown.results.contains("Nothing was changed"), "\(shown)")
+            _ = try await updateCluster(hub, with: Self.cluster("1.1.0"), status: ["phase": "PendingApproval"])
+            let shown = try await hub.corbel("rollout", "revert", "site", "--dry-run")
+            #expect(shown.code == 0 && shown.results.contains("only cancelled"), "\(shown)")
+            #expect(try await hub.corbel("rollout", "revert", "site").code == 1, "nobody has confirmed")
             #expect(try await version(hub) == "1.1.0")
             async let run = hub.corbel("rollout", "revert", "site", "--yes", "--timeout", "10m")
             var reads = 0
@@ -77,66 +94,60 @@ struct RevertCommandTests {
             let back = try await run
             #expect(back.code == 0 && back.results.contains("was cancelled"), "\(back)")
             #expect(try await version(hub) == "1.0.0")
-            let again = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Self.cluster("1.1.0"))
-            #expect(again.code == 0 && again.results.contains("configured"), "\(again)")
+            try await apply(Self.cluster("1.1.0"), hub)
+            #expect(try await resolve(hub).json.encodedText.contains(#""maxPods":200"#))
         }
     }
 
-    /// Creates the cluster, and updates it to the second version of its profile. Returns the revision that it runs.
-    private func updateCluster(_ hub: TestHub) async throws -> ClusterRevision {
-        _ = try await hub.corbel(
-            "apply", "--no-wait", "-f", "-", input: Self.profiles + "---\n" + Self.cluster("1.0.0"))
-        let first = try await resolve(hub, runs: true)
-        _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Self.cluster("1.1.0"))
-        let second = try await resolve(hub, runs: true)
-        let done = try await hub.client.create(update(from: first, to: second), by: "test")
-        try await report(["phase": "Completed", "startedAt": "2026-01-01T00:00:00Z"], on: done.key, hub)
-        return second
-    }
-
-    /// Reverts and approves the update of the cluster. The plan of the resulting update contains `hosts`.
-    private func revert(
-        _ hub: TestHub, from running: ClusterRevision, affecting hosts: [JSONValue]
-    ) async throws -> (CommandLineRun, ClusterUpdate) {
-        async let run = hub.corbel("rollout", "revert", "site", "--approve", "--downtime", "--no-wait")
-        var reads = 0
-        while reads < 10_000, try await version(hub) == "1.1.0" { reads += 1 }
-        var back = update(from: running, to: try await resolve(hub))
-        back.plan.json["hosts"] = .array(hosts)
-        back = try await hub.client.create(back, by: "test")
-        return (try await run, ClusterUpdate(try await hub.client.get(back.key)))
-    }
-
-    private func host(_ name: String, running revision: ClusterRevision) -> JSONValue {
-        [
-            "name": .string(name), "pool": "control-plane", "role": "control-plane", "impact": "ServiceRestart",
-            "from": .string(revision.name),
-        ]
-    }
-
-    @Test("A revert is approved with its downtime, or rejected before anything is written")
-    func requiresDowntimeApproval() async throws {
+    @Test("One write reverts and approves, with the downtime, or nothing is written")
+    func approvesRevert() async throws {
         try await TestHub.run { hub in
-            let running = try await updateCluster(hub)
-            let refused = try await hub.corbel("rollout", "revert", "site", "--approve", "--timeout", "0s")
+            let first = try await updateCluster(hub, with: Self.cluster("1.1.0"), status: Self.completed)
+            let before = try await stored(hub)
+            let refused = try await hub.corbel("rollout", "revert", "site", "--yes")
             #expect(refused.code == 1 && refused.progress.contains("pass --downtime"), "\(refused)")
-            #expect(try await version(hub) == "1.1.0")
+            #expect(try await stored(hub) == before)
 
-            let (run, back) = try await revert(
-                hub, from: running, affecting: [host("host-1", running: running)])
-            #expect(run.code == 0 && back.isApproved, "\(run)")
+            let run = try await hub.corbel("rollout", "revert", "site", "--yes", "--downtime", "--no-wait")
+            let after = try await stored(hub)
+            let back = try await resolve(hub)
+            #expect(run.code == 0 && after.generation == before.generation + 1, "\(run)")
+            #expect(back.digest == first.digest && after.revertApproval?.revision == back.name)
+            #expect(after.revertApproval?.allowsDowntime == true)
         }
     }
 
-    @Test("A revert is not approved if it affects a host that the plan did not show")
-    func doesNotApproveUnreviewedHosts() async throws {
+    @Test("A reverted edit of a profile stays out of its later edits, until it is asked for")
+    func keepsEditOut() async throws {
         try await TestHub.run { hub in
-            let running = try await updateCluster(hub)
-            let (run, back) = try await revert(
-                hub, from: running,
-                affecting: ["host-1", "host-2"].map { host($0, running: running) })
-            #expect(run.code == 1 && !back.isApproved, "\(run)")
-            #expect(run.progress.contains("the plan did not show its changes to host-2"), "\(run)")
+            _ = try await updateCluster(hub, with: Samples.profile(maxPods: 300), status: Self.completed)
+            let run = try await hub.corbel("rollout", "revert", "site", "--yes", "--downtime", "--no-wait")
+            try #require(run.code == 0, "\(run)")
+            try await apply(Samples.profile(maxPods: 300, kubernetes: "1.33.7"), hub)
+            let later = try await resolve(hub)
+            #expect(later.kubernetesVersion == "1.33.7" && later.json.encodedText.contains(#""maxPods":110"#))
+        }
+    }
+
+    @Test("A revert names the later change that it takes back too")
+    func namesLaterChange() async throws {
+        try await TestHub.run { hub in
+            _ = try await updateCluster(hub, with: Samples.profile(maxPods: 300), status: Self.completed)
+            try await apply(Samples.profile(maxPods: 300, kubernetes: "1.33.7"), hub)
+            _ = try await resolve(hub)
+            let run = try await hub.corbel("rollout", "revert", "site", "--dry-run")
+            #expect(run.results.contains(#""Kubernetes 1.33.6 → 1.33.7" is reverted too"#), "\(run)")
+        }
+    }
+
+    @Test("A revert to an earlier minor version is refused, and the update goes on")
+    func refusesImpossibleRevert() async throws {
+        try await TestHub.run { hub in
+            _ = try await updateCluster(hub, with: Samples.profile(kubernetes: "1.34.1"), status: Self.completed)
+            let before = try await stored(hub)
+            let run = try await hub.corbel("rollout", "revert", "site", "--yes", "--downtime")
+            #expect(run.code == 1 && run.progress.contains("cannot be reverted"), "\(run)")
+            #expect(try await stored(hub) == before)
         }
     }
 

@@ -240,7 +240,7 @@ struct RolloutCommandTests {
             #expect(untouched.code == 1 && untouched.progress.contains("nothing to revert"), "\(untouched)")
             try await report(["phase": "Halted", "startedAt": "2026-01-01T00:00:00Z"], on: update, hub)
             let back = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
-            #expect(back.code == 0 && back.results.contains("restored the previous spec"), "\(back)")
+            #expect(back.code == 0 && back.results.contains("reverted site"), "\(back)")
             _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile(maxPods: 200))
             let kept = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
             let revert = try await hub.client.find(EdgeCluster.self, namespace: "default", name: "site")?.revert
