@@ -17,7 +17,7 @@ import urllib.request
 from pathlib import Path
 
 from ..versions import VERSIONS
-from .cache import CACHE, cached, sha256
+from .cache import CACHE, cached, fingerprint, sha256
 from .shell import ARCHITECTURE, LabError, run
 
 CONTENT = Path(os.environ["CONTENT"]).absolute() if os.environ.get("CONTENT") else None
@@ -214,9 +214,11 @@ def web_libraries() -> Path:
             "nodejs/xterm-addon-fit/lib/xterm-addon-fit.js",
         ],
         "chart.js": ["javascript/chart.js/chart.min.js"],
+        "marked": ["javascript/marked/marked.min.js"],
+        "dompurify": ["nodejs/dompurify/dist/purify.min.js"],
         "novnc": ["novnc/core", "novnc/vendor"],
     }
-    packages = ["node-xterm", "libjs-chart.js", "novnc"]
+    packages = ["node-xterm", "libjs-chart.js", "libjs-marked", "node-dompurify", "novnc"]
 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as root:
@@ -231,7 +233,7 @@ def web_libraries() -> Path:
                 )
             )
 
-    return cached(CACHE / "programs/web-libraries", build)
+    return cached(CACHE / f"programs/web-libraries-{fingerprint(*packages)}", build, replaces="web-libraries*")
 
 
 def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool, architecture: str = ARCHITECTURE):
@@ -362,7 +364,7 @@ def main():
     programs.add_parser("kubectl", help="kubectl").set_defaults(get=lambda _: kubectl())
     programs.add_parser("helm", help="helm").set_defaults(get=lambda _: helm())
     programs.add_parser("etcd", help="etcd, etcdctl, etcdutl").set_defaults(get=lambda _: etcd())
-    programs.add_parser("web-libraries", help="xterm.js, Chart.js, noVNC").set_defaults(get=lambda _: web_libraries())
+    programs.add_parser("web-libraries", help="the console's libraries").set_defaults(get=lambda _: web_libraries())
     options = parser.parse_args()
     try:
         print(options.get(options))

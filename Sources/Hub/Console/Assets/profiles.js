@@ -119,3 +119,23 @@
     for (const key of Object.keys(localStorage)) if (key.startsWith(prefix)) localStorage.removeItem(key)
   })
 }
+
+// Renders the README of a chart. It is untrusted, so only the elements of plain text, tables and links are kept.
+document.addEventListener("toggle", async ({ target }) => {
+  const source = target.querySelector?.(":scope > .readme:not(.rendered), :scope > * > .readme:not(.rendered)")
+  if (!source || !target.open) return
+  // Without the library, the text stays.
+  const libraries = ["marked/marked.min.js", "dompurify/purify.min.js"].map(loadLibrary)
+  if (!await Promise.all(libraries).catch(() => null) || source.matches(".rendered")) return
+  source.classList.add("rendered")
+  const tags = "a b blockquote br code del em h3 h4 h5 h6 hr i li ol p pre strong table tbody td th thead tr ul"
+  // The page has headings of its own.
+  const walkTokens = token => token.type == "heading" && (token.depth = Math.min(token.depth + 2, 6))
+  source.innerHTML = DOMPurify.sanitize(marked.parse(source.querySelector("pre").textContent, { walkTokens }), {
+    ALLOWED_TAGS: tags.split(" "), ALLOWED_ATTR: ["href"], ALLOW_DATA_ATTR: false, ALLOW_ARIA_ATTR: false,
+  })
+  for (const link of source.querySelectorAll("a")) {
+    if (/^https?:/.test(link.getAttribute("href"))) Object.assign(link, { target: "_blank", rel: "noreferrer" })
+    else link.removeAttribute("href")
+  }
+}, true)

@@ -14,6 +14,8 @@ struct ClusterDetails: Sendable {
     var restores: [ClusterRestore] = []
     /// Whether the user may change the cluster, which also requires that it is not being deleted.
     var mayEdit = false
+    /// Whether the user may approve updates too.
+    var mayRevert = false
     var mayDelete = false
     var mayConnect = false
     let now: Timestamp
@@ -25,7 +27,9 @@ struct ClusterDetails: Sendable {
         guard let host = hosts.first(where: { $0.name == name }) else { return nil }
         let isActive = object.scaled(object.pools).contains { $0.activeHosts.contains(name) }
         let reported = object.memberDetails.first { $0.name == name }?.isReady
-        return DisplayStatus(host, isReady: reported ?? (!isActive || object.members.contains(name)))
+        let status = DisplayStatus(host, isReady: reported ?? (!isActive || object.members.contains(name)))
+        let isJoining = object.isProvisioning && status == DisplayStatus(.warning, "Not ready")
+        return isJoining ? DisplayStatus(.progress, "Joining") : status
     }
 
     /// Returns a tab of the cluster's page.
@@ -47,7 +51,7 @@ struct ClusterDetails: Sendable {
         let others = [
             ("Workloads", "workloads"), ("History", "history"), ("Machine Pools", "pools"), ("Layers", "layers"),
             ("Variables", "variables"), ("Events", "events"),
-            ("Updates", "updates"), ("Backups", "backups"), ("Alerts", "alerts"),
+            ("Updates", "updates"), ("Backups", "backups"), ("Alerts", "alerts"), ("Settings", "settings"),
         ]
         return [PageLink("Overview", ConsolePath.cluster(object))]
             + others.map { PageLink($0.0, ConsolePath.cluster(object, page: $0.1)) }
@@ -81,6 +85,7 @@ extension ClusterDetails {
         restores = try await context.list(ClusterRestore.self, in: project)
             .filter { $0.clusterName == cluster.name && !$0.isFinal }
         mayEdit = await context.may("patch", EdgeCluster.self, in: project, name: cluster.name)
+        mayRevert = await context.may("patch", ClusterUpdate.self, in: project) && mayEdit
         mayDelete = await context.may("delete", EdgeCluster.self, in: project, name: cluster.name)
         let roles = await KubeconfigForm.roles(for: cluster, context)
         mayConnect = cluster.isAtSite && !roles.isEmpty

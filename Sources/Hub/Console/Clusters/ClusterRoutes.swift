@@ -8,19 +8,26 @@ enum ClusterRoutes {
     static let all: [Route] = tabs + edits + actions
 
     private static let tabs: [Route] = [
-        .page(base) { try await ClusterOverview(cluster: ClusterDetails($0)).page },
+        .page(base) { try await ClusterOverview($0).page },
         .page(base + "/pools", PoolsTab.page),
         .page(base + "/layers", LayersTab.page),
         .page(base + "/variables", VariablesTab.page),
         .page(base + "/events", EventsTab.page),
         .page(base + "/updates", UpdatesTab.page),
         .page(base + "/backups", BackupsTab.page),
+        .page(base + "/settings", ClusterSettingsTab.page),
     ]
 
     private static let edits: [Route] = [
         .form(ConsolePath.newCluster, page: ClusterCreation.page) { try await ClusterCreation.flow($0).submit($0) },
         EditFlow.route(base + "/layers/edit", EditFlow.changingProfiles),
         EditFlow.route(base + "/variables/edit", EditFlow.changingVariables),
+        EditFlow.route(base + "/upgrade/:profile", EditFlow.upgrading),
+        EditFlow.route(base + "/reapply", EditFlow.includingRevertedChanges),
+        EditFlow.route(base + "/settings/windows", EditFlow.changing("Maintenance windows", in: WindowStep())),
+        EditFlow.route(base + "/settings/labels", EditFlow.changing("Labels", in: LabelStep())),
+        EditFlow.route(base + "/settings/values", EditFlow.changing("Values of this site", in: OwnValuesStep())),
+        EditFlow.route(base + "/settings/yaml", EditFlow.changing("Edit as YAML", in: YAMLStep())),
         EditFlow.route(base + "/pools/new", EditFlow.addingPool),
         EditFlow.route(base + "/pools/:pool/delete", EditFlow.removingPool),
         EditFlow.route(base + "/pools/:pool/add", EditFlow.addingHosts),
@@ -45,6 +52,7 @@ enum ClusterRoutes {
         .form(base + "/restore", page: RestoreForm.page, submit: RestoreForm.submit),
         .page(base + "/restores/:restore", RestorePage.page),
         .action(base + "/restores/:restore/cancel", RestorePage.cancel),
+        .form(base + "/template", page: TemplateForm.page, submit: TemplateForm.submit),
         .form(base + "/shutdown", page: ShutdownForm.page, submit: ShutdownForm.submit),
         .form(base + "/delete", page: ClusterDeletionForm.page, submit: ClusterDeletionForm.submit),
     ]

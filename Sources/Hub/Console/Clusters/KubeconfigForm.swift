@@ -1,4 +1,5 @@
 import APIServer
+import Accounts
 import CorbelAPI
 import Effects
 import HTML
@@ -9,7 +10,7 @@ import ResourceClient
 import WebUI
 import YAML
 
-/// Downloads a kubeconfig, as `corbel cluster kubeconfig` does. Its private key exists only in the response.
+/// Downloads a kubeconfig that leads through the hub, or directly to the site. Its secret exists only in the response.
 enum KubeconfigForm {
     private typealias Role = CertificateSigningRequest.SiteRole
 
@@ -34,16 +35,25 @@ enum KubeconfigForm {
             throw StatusError(.forbidden, "you have no role that gives access to the site of \(cluster.name)")
         }
         let validities = hours.map { Choice("\($0)", $0 == 1 ? "1 hour" : "\($0) hours") }
+        let routes = [
+            Choice("hub", "Through the hub", detail: "Works wherever this console does. It ends with your access."),
+            Choice(
+                "direct", "Directly", detail: "For the site's network, also without the hub. It cannot be revoked."),
+        ]
+        let hasSession = CredentialID(extra: context.user.extra)?.kind == .session
         let fields = HTML.card {
+            form.radios(
+                "route", "Connect", hasSession ? routes : [routes[1]], value: hasSession ? "hub" : "direct",
+                hint: hasSession ? "" : "To connect through the hub, sign in with a password or with single sign-on.")
             form.radios("role", "Access", choices, value: first.value)
-            form.select("hours", "Valid for", validities, value: "8", hint: "A kubeconfig cannot be revoked earlier.")
+            form.select("hours", "Valid for", validities, value: "8")
         }
-        let subtitle = "The site signs a certificate for a new key. The hub keeps no copy of the key."
+        let subtitle = "For `kubectl`, `helm` and other Kubernetes clients. It needs no program of Corbel."
         return BasicPage(
             "Download Kubeconfig", section: .fleet, breadcrumbs: [PageLink(to: cluster)], subtitle: subtitle
         ) {
             form.render(submit: "Download", cancel: ConsolePath.cluster(cluster), showsYAML: false) { fields }
-            usage(of: cluster)
+            HTML.card("Use it") { HTML.codeBlock("kubectl --kubeconfig \(cluster.name).kubeconfig get nodes") }
         }
     }
 
@@ -55,28 +65,39 @@ enum KubeconfigForm {
         guard let validity = try context.form.integer("hours"), hours.contains(validity) else {
             throw FormError("Choose 1, 8 or 24 hours.", field: "hours")
         }
-        let request = try AccessRequest(
-            cluster: cluster, user: context.user.name, role: role, validity: .seconds(validity * 3600))
-        return Submission([]) { _ in
-            let issued = try await request.issue(with: context.client, time: context.services.time, timeout: timeout)
-            let text = issued.file.json.yamlText
-            return .download(Array(text.utf8), name: "\(cluster.name).kubeconfig", contentType: "application/yaml")
+        guard await roles(for: cluster, context).contains(role) else {
+            throw StatusError(.forbidden, "your role does not give this access to \(cluster.name)")
         }
+        let source = context.form["route"] == "hub" ? throughHub : direct
+        return Submission([]) { _ in
+            let file = try await source(cluster, role, .seconds(validity * 3600), context)
+            return .download(
+                Array(file.yamlText.utf8), name: "\(cluster.name).kubeconfig", contentType: "application/yaml")
+        }
+    }
+
+    @Sendable private static func direct(
+        to cluster: EdgeCluster, as role: Role, for validity: Duration, _ context: PageContext
+    ) async throws -> JSONValue {
+        try await AccessRequest(cluster: cluster, user: context.user.name, role: role, validity: validity)
+            .issue(with: context.client, time: context.services.time, timeout: timeout).file.json
+    }
+
+    @Sendable private static func throughHub(
+        to cluster: EdgeCluster, as role: Role, for validity: Duration, _ context: PageContext
+    ) async throws -> JSONValue {
+        let hub = try await context.services.endpoint()
+        let token = try await context.accounts(of: context.tenant)
+            .createToken(for: cluster.key, isReadOnly: role == .view, validity: validity)
+        return token.kubeconfig(
+            named: cluster.name, server: hub.url + GatewayPath.api(of: cluster.key), caBundle: hub.ca,
+            user: "\(cluster.name)-\(role)", namespace: "default")
     }
 
     private static func choice(_ role: Role) -> Choice {
         switch role {
         case .admin: Choice(role.verb, "Administrator", detail: "Full access to the cluster.")
-        case .view: Choice(role.verb, "Read-only", detail: "Reads everything except secret values.")
-        }
-    }
-
-    private static func usage(of cluster: EdgeCluster) -> HTML {
-        let connect = "corbel connect \(cluster.name) -n \(cluster.namespace) -- kubectl get nodes"
-        return HTML.card("Use it") {
-            HTML.codeBlock("kubectl --kubeconfig \(cluster.name).kubeconfig get nodes")
-            HTML.paragraph("Your machine has to reach the site's network. If it cannot, connect through the hub:")
-            HTML.codeBlock(connect)
+        case .view: Choice(role.verb, "Read-only", detail: "Reads workloads, nodes and logs, but no Secrets.")
         }
     }
 }

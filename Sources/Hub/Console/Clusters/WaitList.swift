@@ -5,9 +5,17 @@ import WebUI
 /// A list of waits: the reason, the age and the remedy of each.
 struct WaitList {
     var waits: [RecordedWait]
+    /// The findings that the page shows too. They say more than the wait for their workload.
+    var explainedBy: [HealthStatus.Finding] = []
     var now: Timestamp
 
     var section: HTML {
+        let objects = Set(Fault.all(in: explainedBy).compactMap { $0.object?.description })
+        var seen: Set<String> = []
+        let waits = waits.filter { wait in
+            wait.reason != .layerNotReady || wait.on.isEmpty
+                || !objects.contains(wait.on) && seen.insert(wait.on).inserted
+        }
         guard !waits.isEmpty else { return HTML() }
         return HTML.card("Waiting because") { HTML.table(["Reason", "Since", "Ends when"], waits.map(row)) }
     }

@@ -65,7 +65,7 @@ enum FleetFacet: String, CaseIterable {
             if cluster.isUpToDate { return Group("none", "Up to date", .success) }
             return Group("aborted", "Out of sync", .warning)
         }
-        if update.needsDecision { return Group("approval", "Waiting for approval", .attention) }
+        if update.needsDecision { return Group("approval", "Pending approval", .attention) }
         if update.phase == .halted { return Group("halted", "Halted", .danger) }
         // An update that waits for its window has the phase Paused too, but continues by itself.
         if update.status.tone == .attention { return Group("paused", "Paused", .attention) }

@@ -40,7 +40,8 @@ enum HostDiagnosisPage {
         return .redirect(ConsolePath.host(host, page: "diagnosis"), notice: "\(unit) has been started.")
     }
 
-    private static func response(
+    /// Returns all that a service of a host's agent sends.
+    static func response(
         of service: String, _ host: EdgeHost, _ context: PageContext, _ parameters: [(name: String, value: String)] = []
     ) async throws -> [UInt8] {
         let client = KubeClient(server: PageContext.baseURL, httpClient: context.http, registry: .hub)

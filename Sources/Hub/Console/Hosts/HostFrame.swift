@@ -72,7 +72,8 @@ struct HostFrame: Sendable {
 
     private var tabs: [PageLink] {
         let others = [
-            ("Hardware", "hardware", true), ("History", "history", true), ("Site properties", "site", true),
+            ("Pods and processes", "usage", true), ("Hardware", "hardware", true), ("History", "history", true),
+            ("Site properties", "site", true),
             ("Events", "events", true), ("Services and disk", "diagnosis", mayDiagnose),
             ("Logs", "logs", mayDiagnose || mayFetchLogs), ("Shell", "shell", mayOpenShell),
         ]
@@ -88,6 +89,7 @@ struct HostFrame: Sendable {
                 HTML.button("Reset", link: path(of: "reset"), style: .danger)
             }
         }
+        if mayChange, host.bmc != nil { HTML.button("Power", link: path(of: "power")) }
         if mayChange, !host.isRevoked { HTML.button("Revoke", link: path(of: "revoke"), style: .danger) }
         if mayDelete, host.consumerCluster == nil { HTML.button("Delete", link: path(of: "delete"), style: .danger) }
     }

@@ -34,7 +34,7 @@ struct HostOverview {
             ("Size of a slot", inventory.slotBytes.map(ByteCount.text)),
             ("Space for downloads", inventory.imageRoomBytes.map(ByteCount.text)),
             ("Agent", host.agentVersion.map { $0 + (host.agentImage == nil ? "" : ", from an agent image") }),
-            ("Management controller", host.bmc?.address),
+            ("BMC", host.bmc?.address),
         ]
         let facts = all.compactMap { fact in fact.value.map { HTML.fact(fact.name, $0) } }
         return facts.isEmpty ? .paragraph("The host has not reported its inventory yet.") : .facts { HTML(facts) }

@@ -4,7 +4,7 @@ import HTML
 import Reports
 import WebUI
 
-/// Sets `spec.os` of a host that is no member of a cluster.
+/// Sets `spec.os` of a host that is not a member of a cluster.
 enum HostSystemForm {
     private static let consequence =
         "The host downloads the OS image into its other slot and reboots. It keeps the new OS image once that has a "

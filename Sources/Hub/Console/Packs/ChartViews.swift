@@ -37,7 +37,7 @@ struct ChartViews: Sendable {
             HTML.paragraph("In a layer, these values belong below `charts.\(chart.name)`.")
             HTML.yamlBlock(documents.values)
         }
-        // A README is shown as text, since it may contain any HTML.
+        // The script renders the Markdown, without its HTML and its images.
         let readme = HTML.disclosure("The README of the chart \(chart.name)") {
             HTML("div", .class("readme")) { HTML.codeBlock(documents.readme) }
         }

@@ -9,6 +9,9 @@ struct ProfileLayers {
     let selected: String?
     /// The names of the layers whose packs the project neither has nor can import.
     let layersWithoutPack: [String]
+    /// The newer versions of packs that the project has, by the names of the layers.
+    var successors: [String: String] = [:]
+    var mayCreate = false
 
     var html: HTML {
         let layers = profile.layers
@@ -17,6 +20,13 @@ struct ProfileLayers {
             var row = LayerStack.Layer(layer)
             row.link = ConsolePath.profile(profile) + "?layer=\(layer.name)"
             row.isCurrent = layer.name == shown?.name
+            if let newer = successors[layer.name] {
+                let path = ConsolePath.profile(profile) + "/new-version?upgrade=\(layer.name)"
+                row.accessory =
+                    mayCreate
+                    ? .button("Upgrade to \(newer)", link: path, style: .small)
+                    : .badge("\(newer) is available", .neutral)
+            }
             return row
         }
         let columns = HTML("div", .class("profile-columns")) {

@@ -4,7 +4,7 @@ import WebUI
 
 /// One version of a profile: its layers and variables, the clusters that use it, or its other versions.
 struct ProfilePage: Page {
-    enum Tab { case layers, clusters, versions }
+    enum Tab { case layers, clusters, versions, history }
 
     private let profile: ClusterProfile
     private let clusterCount: Int
@@ -35,9 +35,15 @@ struct ProfilePage: Page {
                 }
             }
             let mayKnow = await context.may("list", Pack.self, in: project)
-            content =
-                ProfileLayers(profile: profile, selected: query["layer"], layersWithoutPack: mayKnow ? lacking : [])
-                .html
+            var layers = ProfileLayers(
+                profile: profile, selected: query["layer"], layersWithoutPack: mayKnow ? lacking : [])
+            for layer in profile.layers {
+                guard let pack = layer.pack else { continue }
+                layers.successors[layer.name] = try await context.successor(of: pack, in: project)
+            }
+            layers.mayCreate = mayCreate
+            content = HTML([ProfileHistory.notice(about: profile, among: clusters), layers.html])
+        case .history: content = try await ProfileHistory.html(of: profile, mayEdit: mayEdit, context)
         case .clusters:
             let next = "Choose it when you create a cluster, or on the tab Layers of an existing one."
             let empty = HTML.emptyState("No cluster uses this version", next, icon: .cluster)
@@ -70,7 +76,7 @@ struct ProfilePage: Page {
     var tabs: [PageLink] {
         [
             PageLink("Layers", path), PageLink("Clusters", path + "/clusters", count: clusterCount),
-            PageLink("Versions", path + "/versions"),
+            PageLink("Versions", path + "/versions"), PageLink("History", path + "/history"),
         ]
     }
 
@@ -91,7 +97,7 @@ struct ProfilePage: Page {
         let status = TableColumn<ClusterRow>("Status", sortedBy: { $0.status.tone }, cell: { $0.status.badge })
         let update = TableColumn<ClusterRow>("Pending update") { cluster in
             if let update = cluster.pendingUpdate {
-                HTML.row { HTML([HTML.link(update.path, update.name), update.status.badge]) }
+                HTML.row { HTML([HTML.link(update.path, update.title), update.status.badge]) }
             } else {
                 HTML.dash
             }

@@ -16,6 +16,7 @@ enum ProfileRoutes {
         .page(path) { try await ProfilePage(.layers, $0) },
         .page(path + "/clusters") { try await ProfilePage(.clusters, $0) },
         .page(path + "/versions") { try await ProfilePage(.versions, $0) },
+        .page(path + "/history") { try await ProfilePage(.history, $0) },
         .get(path + "/export", export),
         .form(path + "/delete", page: deletionPage, submit: delete),
     ]
@@ -23,6 +24,7 @@ enum ProfileRoutes {
     private static let editors: [Route] = [
         ProfileEditor.routes("/profiles/new", start: emptyDraft),
         ProfileEditor.routes(path + "/edit", start: editingDraft),
+        ProfileEditor.routes(path + "/restore/:text", start: ProfileHistory.draft),
         ProfileEditor.routes(path + "/clone", start: clonedDraft),
         ProfileEditor.routes(path + "/new-version", start: nextVersionDraft),
     ].flatMap(\.self)
@@ -55,7 +57,15 @@ enum ProfileRoutes {
         let versions = try await context.profiles(in: profile.namespace).filter { $0.profileName == name }
         let newest = versions.compactMap { SemanticVersion($0.version) }.max()
         profile.identify(name: name, version: newest.map { "\($0.major).\($0.minor &+ 1).0" } ?? profile.version)
-        return ProfileDraft(profile: profile)
+        var draft = ProfileDraft(profile: profile)
+        if let index = profile.layers.firstIndex(where: { $0.name == context.query["upgrade"] }),
+            let pack = profile.layers[index].pack,
+            let newer = try await context.successor(of: pack, in: profile.namespace)
+        {
+            draft.profile.layers[index].pack?.version = newer
+            draft.pane = .review
+        }
+        return draft
     }
 
     /// Downloads the profile; with `?packs=yes`, as `corbel profile export` prints it.

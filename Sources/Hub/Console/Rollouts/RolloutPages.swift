@@ -47,7 +47,10 @@ enum RolloutPages {
 
     private static func table(of updates: [UpdateRow], _ query: PageQuery) -> HTML {
         let cluster = TableColumn<UpdateRow>("Cluster") {
-            HTML([.link($0.path, $0.cluster), .detail(TenantName.shortName($0.namespace))])
+            let author = $0.author.map { " by \($0)" } ?? ""
+            HTML([
+                .link($0.path, $0.cluster), .detail("\($0.title)\(author), in \(TenantName.shortName($0.namespace))"),
+            ])
         }
         let hosts = TableColumn<UpdateRow>("Hosts done") { update in
             let total = update.affectedHosts ?? 0

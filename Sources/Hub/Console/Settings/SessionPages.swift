@@ -32,7 +32,12 @@ enum SessionPages {
         }
         return [
             TableColumn("Client") { HTML([HTML(text: $0.source), .detail(String($0.userAgent.prefix(80)))]) },
-            TableColumn("Method") { HTML(text: $0.issuer.isEmpty ? "Password" : "Single sign-on") },
+            TableColumn("Method") { session in
+                let method = session.issuer.isEmpty ? "Password" : "Single sign-on"
+                let access = session.isReadOnly ? "Read-only" : "Full access"
+                HTML(text: session.cluster.isEmpty ? method : "Kubeconfig of \(session.cluster)")
+                if !session.cluster.isEmpty { HTML.detail("\(access), until \(session.expires?.dateAndTime ?? "")") }
+            },
             TableColumn("Signed in") { HTML.moment($0.creationTimestamp, now: context.now) },
             TableColumn("Last used") { HTML.moment($0.lastUsed ?? $0.creationTimestamp, now: context.now) },
             TableColumn("", isTrailing: true) { button($0) },

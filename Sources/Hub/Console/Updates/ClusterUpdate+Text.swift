@@ -7,6 +7,9 @@ extension ClusterUpdate {
     /// The expected effect of the update, in one or two sentences.
     var effect: String { self.plan.effect }
 
+    /// Who has caused the update, as a sentence; empty if no user has.
+    var byline: String { self.author.map { "Requested by \($0)." } ?? "" }
+
     /// The pages above those of the update.
     var breadcrumbs: [PageLink] {
         let cluster = ConsolePath.cluster(namespace, self.clusterName)
@@ -15,6 +18,7 @@ extension ClusterUpdate {
 
     /// The progress of the update, in a sentence.
     var progress: String {
+        guard totalHosts > 0 else { return "The site applies the layers, and waits for their workloads." }
         let hosts = orderedHostStatuses.filter { $0.isInProgress }.map { "\($0.name): \($0.phaseName)" }
         return completion + (hosts.isEmpty ? "." : "; \(hosts.joined(separator: ", ")).")
     }

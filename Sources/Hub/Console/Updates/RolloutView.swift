@@ -7,6 +7,7 @@ import WebUI
 /// The progress of an approved update: a lane for each host, what it waits for, and what the hosts report.
 struct RolloutView {
     let update: ClusterUpdate
+    var cluster: EdgeCluster?
     let waits: [RecordedWait]
     let now: Timestamp
 
@@ -18,12 +19,25 @@ struct RolloutView {
                     HTML.progress("Progress", done: update.updatedHosts, of: update.totalHosts, text: update.completion)
                 }
                 if !layers.isEmpty { HTML.paragraph(layers) }
-                if let chart = RolloutChart(update, now: now) { HTML([chart.svg, chart.legend]) }
+                if update.totalHosts > 0, let chart = RolloutChart(update, now: now) {
+                    HTML([chart.svg, chart.legend])
+                }
                 HTML(update.orderChanges.map { HTML.notice($0, .warning, title: "Not in the planned order") })
                 if !timing.isEmpty { HTML.paragraph(timing) }
             }
         }
-        return HTML([WaitList(waits: waits, now: now).section, update.isApproved ? card : HTML(), hosts])
+        let findings = update.isFinal ? [] : cluster?.lastKnownHealth?.findings ?? []
+        let waiting = WaitList(waits: waits, explainedBy: update.layerRollout == nil ? [] : findings, now: now).section
+        return HTML([waiting, update.isApproved ? card : HTML(), workloads, update.totalHosts > 0 ? hosts : HTML()])
+    }
+
+    /// The workloads of the changed layers, while the update is the one that decides their state.
+    private var workloads: HTML {
+        let names = Set(update.plan.layers.map { $0.name })
+        guard let cluster, update.layerRollout != nil, !update.isFinal || update.toRevision == cluster.currentRevision,
+            let layers = cluster.layers?.filter({ names.contains($0.name) && !$0.workloads.isEmpty }), !layers.isEmpty
+        else { return HTML() }
+        return HTML.card("Workloads") { Causes.table(ofWorkloadsIn: layers, of: cluster) }
     }
 
     /// What happens to the workloads. The waits above the card name the objects that are not ready.

@@ -23,9 +23,9 @@ struct UpdatePage: Page {
     private var update: ClusterUpdate { review.update }
     private var approval: ApprovalForm { ApprovalForm(update: update) }
 
-    var title: String { "Update of \(update.clusterName)" }
+    var title: String { update.title }
     var breadcrumbs: [PageLink] { update.breadcrumbs }
-    var subtitle: String { "`\(update.fromRevision)` → `\(update.toRevision)`" }
+    var subtitle: String { "Update `\(update.name)` of \(update.clusterName). \(update.byline)" }
     var status: DisplayStatus? { DisplayStatus(update) }
     var isLive: Bool { !update.isFinal }
 
@@ -49,7 +49,7 @@ struct UpdatePage: Page {
             HTML("div", Attribute("id", "approval")) { decision }
         } else {
             decision
-            RolloutView(update: update, waits: waits, now: now).html
+            RolloutView(update: update, cluster: review.cluster, waits: waits, now: now).html
             plan.html
             if !update.isFinal { rehearsal }
         }

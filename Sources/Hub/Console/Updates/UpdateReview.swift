@@ -6,12 +6,13 @@ import Revisions
 /// An update, and what its cluster and hosts say about it. The user may be allowed to read only the update.
 struct UpdateReview: Sendable {
     let update: ClusterUpdate
+    var cluster: EdgeCluster?
     var site = SiteConnectivity.notPivoted
     /// What would delay the update, while it awaits approval.
     var preflight: Preflight?
     /// Whether the user may approve, pause, resume and abort the update.
     var mayDecide = false
-    /// Whether the update is the cluster's latest change, is not under way, and the user may change the cluster.
+    /// Whether the update is the cluster's latest change, and the user may change the cluster and approve.
     var mayRevert = false
 }
 
@@ -28,12 +29,13 @@ extension UpdateReview {
         // A project may have thousands of hosts, so they are read by name.
         let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
         let hosts = try await context.find(EdgeHost.self, in: namespace, names: names)
+        self.cluster = cluster
         site = SiteConnectivity(cluster, hosts: hosts)
         if update.awaitsApproval, !hosts.isEmpty {
             var checks = UpdatePreflight(client: context.client, images: context.images)
             preflight = try await checks.check(update, now: context.now)
         }
-        if update.toRevision == cluster.latestRevision, !update.mayBeUnderWay, !cluster.isDeleting {
+        if update.toRevision == cluster.latestRevision, mayDecide, !cluster.isDeleting {
             mayRevert = await context.may("patch", EdgeCluster.self, in: namespace, name: cluster.name)
         }
     }

@@ -56,7 +56,7 @@ enum UpdateRoutes {
             "The cluster's spec still asks for the change, so the cluster is out of sync until you revert the update "
                 + "or make another change.",
         ]
-        let breadcrumbs = update.breadcrumbs + [PageLink(update.name, path)]
+        let breadcrumbs = update.breadcrumbs + [PageLink(update.title, path)]
         return BasicPage("\(label) the update?", section: .fleet, breadcrumbs: breadcrumbs) {
             context.form.render(submit: "\(label) update", style: .danger, cancel: path, showsYAML: false) {
                 HTML.consequences(consequences)

@@ -4,8 +4,39 @@ import WebUI
 
 /// Links from findings and alerts to the pages that show their causes.
 enum Causes {
-    static func paragraph(_ finding: HealthStatus.Finding, in cluster: EdgeCluster) -> HTML {
-        HTML("p") { HTML([.prose(finding.message + ". "), link(path(of: finding, in: cluster))]) }
+    /// Creates a table with one row for each fault: its object, Kubernetes' reason, and a link to the cause.
+    static func table(of findings: [HealthStatus.Finding], in cluster: EdgeCluster) -> HTML {
+        let rows = Fault.all(in: findings).map { fault -> [HTML] in
+            let (cause, object) = (fault.cause, fault.object)
+            let kind = object.map { $0.kind == EdgeHost.groupKind ? "Host" : $0.kind.kind } ?? "Cluster"
+            let namespace = object.map { $0.namespace.isEmpty ? "" : " in \($0.namespace)" } ?? ""
+            return [
+                HTML([.link(path(of: cause, in: cluster), object?.name ?? cluster.name), .detail(kind + namespace)]),
+                .badge(cause.reason?.rawValue ?? cause.level.label, cause.level == .red ? .danger : .warning),
+                .prose(fault.message.asSentence),
+            ]
+        }
+        return .table(["Object", "Reason", "Details"], rows)
+    }
+
+    /// Creates the table of the workloads of some layers, from the site's last report.
+    static func table(ofWorkloadsIn layers: [LayerStatus], of cluster: EdgeCluster) -> HTML {
+        let faults = Fault.all(in: cluster.lastKnownHealth?.findings ?? [])
+        let workloads = layers.flatMap { layer in layer.workloads.map { (layer: layer.name, workload: $0) } }
+        let rows = workloads.prefix(SiteClient.listLimit).map { layer, workload -> [HTML] in
+            let cause = faults.first { $0.object == workload.key }?.cause
+            let page = cause.map { path(of: $0, in: cluster) } ?? ConsolePath.workload(workload.key, of: cluster)
+            let isReady = cause == nil && workload.ready >= workload.desired
+            let failure = cause?.reason.flatMap { $0.check == .podStatus ? $0.rawValue : nil }
+            let state =
+                failure.map { HTML.badge($0, .danger) }
+                ?? .badge(isReady ? "Ready" : "Progressing", isReady ? .success : .progress)
+            return [
+                HTML([.link(page ?? "/", workload.name), .detail("\(workload.kind) in \(workload.namespace)")]),
+                HTML(text: layer), HTML(text: "\(workload.ready) of \(workload.desired)"), state,
+            ]
+        }
+        return .table(["Workload", "Layer", "Ready pods", "State"], rows)
     }
 
     /// Returns a link that leads to the cause of an alert as it is when the user follows the link.
@@ -29,8 +60,8 @@ enum Causes {
         }
         let ofHost = { (page: String) in host.map { $0 + page } ?? tab("pools") }
         switch finding.reason {
-        case .hostUnreachable, .nodeMissing, .nodeNotReady, .resourceThreshold, .datastoreMemberUnhealthy:
-            return ofHost("/diagnosis")
+        case .hostUnreachable, .nodeMissing, .nodeNotReady, .datastoreMemberUnhealthy: return ofHost("/diagnosis")
+        case .resourceThreshold: return ofHost(finding.message.contains("of its disk") ? "/diagnosis" : "/usage")
         case .stageFailed, .componentFailing, .hostBooting, .hostLeaving: return ofHost("/logs?unit=corbel-agent")
         case .clockSkew, .clockUnverified: return ofHost("/logs?unit=corbel-chronyd")
         case .hardwareFault: return ofHost("/hardware")
@@ -38,10 +69,8 @@ enum Causes {
         case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError:
             return subject.flatMap { ConsolePath.workload($0, of: cluster) } ?? tab("workloads")
         case .layerMissing, .layerNotReady, .profileDrift:
-            let words = finding.message.split { " :,".contains($0) }
-            let named = zip(words, words.dropFirst()).first { $0.0 == "layer" }?.1
-            let layer = cluster.layers?.first { $0.name[...] == named }
-            return layer.map { ConsolePath.workloads(of: cluster, "layers", $0.name) } ?? tab("layers")
+            if let path = subject.flatMap({ ConsolePath.workload($0, of: cluster) }) { return path }
+            return finding.layer.map { ConsolePath.workloads(of: cluster, "layers", $0) } ?? tab("layers")
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: return tab("backups")
         case .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring: return tab("backups")
         case .updateHalted: return tab("updates")

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Reports
 import WebUI
+import YAML
 
 /// One workload or pod of a site: its state, what it owns, and its events.
 enum ObjectPage {
@@ -23,6 +24,20 @@ enum ObjectPage {
         var page = frame.page(key.name, subtitle: kind.groupKind.kind, within: key.namespace, content: content)
         (page.status, page.isLive) = (found.map { WorkloadState(of: $0).status }, true)
         if let found { page.actions = actions(for: found, of: kind, frame) }
+        return page
+    }
+
+    static func yaml(_ context: PageContext) async throws -> any Page {
+        let (frame, (kind, key)) = (try await WorkloadFrame(context), try subject(of: context))
+        let content = try await frame.fromSite {
+            guard var object = try await frame.site.find(kind, in: key.namespace, name: key.name) else {
+                return absence(of: key, frame)
+            }
+            object.json["metadata", "managedFields"] = nil
+            return HTML.card { HTML.yamlBlock(object.json.yamlText) }
+        }
+        var page = frame.page("YAML of \(key.name)", within: key.namespace, content: content)
+        page.actions = .button("Back", link: ConsolePath.workload(key, of: frame.cluster) ?? "/", icon: .back)
         return page
     }
 
@@ -90,6 +105,7 @@ enum ObjectPage {
         for object: Unstructured, of kind: WorkloadKind, _ frame: WorkloadFrame
     ) -> HTML {
         let path = ConsolePath.workload(object.key, of: frame.cluster) ?? ""
+        HTML.button("YAML", link: path + "/yaml")
         if kind == .pod { HTML.button("Log", link: path + "/log", icon: .list) }
         if frame.mayChange, kind == .pod, Pod(object).phase == "Running" {
             HTML.button("Shell", link: path + "/shell", icon: .code)

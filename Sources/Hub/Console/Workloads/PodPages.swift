@@ -30,6 +30,9 @@ enum PodPages {
                     HTML.row {
                         if let update {
                             HTML.button("Show the update", link: ConsolePath.update(update), style: .small)
+                            if frame.details.mayRevert, update.toRevision == frame.cluster.latestRevision {
+                                HTML.button("Revert", link: ConsolePath.update(update) + "/revert", style: .small)
+                            }
                         }
                         if frame.details.mayEdit { HTML.button("Change profiles", link: edit, style: .small) }
                     }

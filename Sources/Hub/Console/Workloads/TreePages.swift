@@ -31,10 +31,9 @@ enum TreePages {
         return try await frame.tab {
             HTML.stack {
                 if !problems.isEmpty {
-                    HTML.card("Failing pods", tone: .warning) {
-                        for problem in problems { Causes.paragraph(problem, in: cluster) }
-                    }
+                    HTML.card("Failing pods", tone: .warning) { Causes.table(of: problems, in: cluster) }
                 }
+                frame.reportedWorkloads(in: cluster.layers ?? [])
                 HTML.columns {
                     HTML.card("Layers") { HTML.table(["Layer", "State"], layers) }
                     HTML.card("Namespaces") { namespaces }
@@ -60,7 +59,9 @@ enum TreePages {
         guard let status = frame.cluster.layers?.first(where: { $0.name == name }) else {
             throw StatusError(.notFound, "the cluster \(frame.cluster.name) has no layer \(name)")
         }
-        let content = try await frame.fromSite { try await objects(ofLayer: name, frame) }
+        let content = try await frame.fromSite(otherwise: frame.reportedWorkloads(in: [status])) {
+            try await objects(ofLayer: name, frame)
+        }
         var page = frame.page(name, subtitle: "Layer", content: content)
         page.status =
             status.isReady

@@ -44,8 +44,15 @@ struct WorkloadFrame: Sendable {
         }
     }
 
+    /// Creates the card of the workloads that the site has last reported. It needs no connection to the site.
+    func reportedWorkloads(in layers: [LayerStatus]) -> HTML {
+        guard layers.contains(where: { !$0.workloads.isEmpty }) else { return HTML() }
+        let subtitle = details.site.isUnreachable ? "From the site's last report." : ""
+        return .card("Workloads of the layers", subtitle: subtitle) { Causes.table(ofWorkloadsIn: layers, of: cluster) }
+    }
+
     /// Returns content that is read from the site, or why it cannot be read.
-    func fromSite(_ content: () async throws -> HTML) async throws -> HTML {
+    func fromSite(otherwise fallback: HTML = HTML(), _ content: () async throws -> HTML) async throws -> HTML {
         guard cluster.isAtSite else {
             return .notice("The site shows its workloads once the cluster has been created.")
         }
@@ -53,7 +60,7 @@ struct WorkloadFrame: Sendable {
             return try await content()
         } catch let error as StatusError where error.isTransient || error.reason == .forbidden {
             let title = error.isTransient ? "The site cannot be read now" : "You may not read this at the site"
-            return .notice(error.message.asSentence, .warning, title: title)
+            return HTML([.notice(error.message.asSentence, .warning, title: title), fallback])
         }
     }
 

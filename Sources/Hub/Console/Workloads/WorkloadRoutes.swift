@@ -12,7 +12,7 @@ enum WorkloadRoutes {
     static let all: [Route] = [
         .page(base, TreePages.overview), .page(base + "/layers/:layer", TreePages.layer),
         .page(base + "/namespaces/:namespace", TreePages.namespace),
-        .page(object, ObjectPage.page),
+        .page(object, ObjectPage.page), .page(object + "/yaml", ObjectPage.yaml),
         .form(object + "/restart", page: ObjectPage.restartPage, submit: ObjectPage.restart),
         .page(pod + "/log", PodPages.log), .page(pod + "/shell", PodPages.shell),
         .page(base + "/services", ServicePages.list),

@@ -1,4 +1,3 @@
-public import CorbelAPI
 public import HTML
 
 /// The status of a cluster, a host or an update, as pages show it.
@@ -15,16 +14,4 @@ public struct DisplayStatus: Sendable, Hashable {
     }
 
     public var badge: HTML { .badge(label, tone) }
-}
-
-extension HealthStatus.Level {
-    /// The word that pages use for the level. The colour is that of the badge.
-    public var label: String {
-        switch self {
-        case .green: "Healthy"
-        case .yellow: "Degraded"
-        case .red: "Unhealthy"
-        case .unknown: "Unknown"
-        }
-    }
 }

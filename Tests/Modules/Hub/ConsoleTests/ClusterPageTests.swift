@@ -38,8 +38,8 @@ struct ClusterPageTests {
         ]
         let current = overview(status)
         #expect(
-            text(of: current, from: "Pod status", to: "</tr>").hasSuffix(
-                "web crashes. Show the cause Degraded 5m ago Current"))
+            text(of: current, from: "Pod status", to: "</tr>").hasSuffix("Degraded 5m ago Current"))
+        #expect(text(of: current, from: "Problems", to: "</table>").contains("CrashLoopBackOff Web crashes"))
         #expect(text(of: current, from: "etcd health", to: "</tr>").hasSuffix("Healthy – Current"))
         #expect(text(of: current, from: "Profile drift", to: "</tr>").hasSuffix("Unknown – None yet"))
 
@@ -49,7 +49,7 @@ struct ClusterPageTests {
         ]
         let old = overview(status)
         #expect(text(of: old, from: "etcd health", to: "</tr>").hasSuffix("Was healthy – 120m ago"))
-        #expect(!old.contains("badge success") && old.contains("web crashes"))
+        #expect(!old.contains("badge success") && old.contains("Web crashes"))
     }
 
     @Test("A host shows its readiness, both slots, its etcd member and its load")
@@ -95,7 +95,7 @@ struct ClusterPageTests {
         let health: JSONValue = ["level": "Yellow", "reasons": [["level": "Yellow", "message": .string(reason)]]]
         let markup = overview(["health": health, "waits": waits], updates: [update])
         #expect(markup.ranges(of: reason).count == 1)
-        #expect(markup.contains("Open the update to retry, abort or revert it.") && !markup.contains("Waiting because"))
+        #expect(markup.contains("Open the update") && !markup.contains("Waiting because"))
     }
 
     @Test(

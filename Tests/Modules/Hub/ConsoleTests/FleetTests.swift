@@ -38,7 +38,7 @@ struct FleetTests {
 
         let changed = Samples.cluster("site", ["latestRevision": "site-1-2-abc"])
         var update = Samples.update()
-        #expect(try row(changed, update).status.label == "Waiting for approval")
+        #expect(try row(changed, update).status.label == "Pending approval")
         #expect(try row(update, changed).pendingUpdate?.name == update.name)
         update.json["spec", "aborted"] = true
         update.json["status", "phase"] = "Aborted"
@@ -136,14 +136,14 @@ struct FleetTests {
     @Test(
         "Each state has its label",
         arguments: [
-            (["phase": "Deleting"], false, "Being deleted"), ([:], false, "Waiting for approval"),
-            (waiting, true, "Being updated"), (["phase": "Updating"], true, "Being updated"),
+            (["phase": "Deleting"], false, "Deleting"), ([:], false, "Pending approval"),
+            (waiting, true, "Updating"), (["phase": "Updating"], true, "Updating"),
             (["phase": "Updating", "waits": [["reason": "DowntimeNotApproved"]]], true, "Action required"),
             (["phase": "Updating", "health": ["level": "Red"]], true, "Unhealthy"),
             (["latestRevision": "r1", "health": ["level": "Yellow"]], true, "Degraded"),
             (["latestRevision": "r1", "health": busy], true, "Degraded"),
             (["latestRevision": "r1", "health": ["level": "Unknown"]], true, "Unknown"),
-            (["latestRevision": "r1", "readyHosts": 0], true, "Settling"),
+            (["latestRevision": "r1", "readyHosts": 0], true, "Reconciling"),
             (["phase": "Provisioning", "waits": [["reason": "HostNotApproved"]]], true, "Action required"),
             (["waits": [["reason": "Restored"]]], false, "Unknown"),
             (["phase": "Updating", "waits": [["reason": "Halted"]]], true, "Needs attention"),
@@ -151,10 +151,10 @@ struct FleetTests {
                 [
                     "phase": "Updating", "waits": [["reason": "Halted"]],
                     "conditions": [["type": "UpToDate", "status": "False", "reason": "PendingApproval"]],
-                ], false, "Waiting for approval"
+                ], false, "Pending approval"
             ),
-            (["conditions": outsideWindow], true, "Waiting for its window"),
-            (["phase": "Updating", "conditions": outsideWindow], true, "Waiting for its window"),
+            (["conditions": outsideWindow], true, "Outside window"),
+            (["phase": "Updating", "conditions": outsideWindow], true, "Outside window"),
             // This may take days, which must not hide a problem.
             (["conditions": outsideWindow, "health": ["level": "Yellow"]], true, "Degraded"),
         ] as [(JSONValue, Bool, String)])

@@ -96,8 +96,8 @@ struct UpdateTests {
         "The buttons are the actions that are possible now, and a viewer has none",
         arguments: [
             ("PendingApproval", "", ["Discard", "Revert", "Approve this change"]),
-            ("Progressing", "", ["Pause", "Abort"]),
-            ("Progressing", "paused", ["Resume", "Abort"]),
+            ("Progressing", "", ["Pause", "Abort", "Revert"]),
+            ("Progressing", "paused", ["Resume", "Abort", "Revert"]),
             ("Halted", "", ["Retry", "Abort", "Revert"]),
             ("Halted", "aborted", ["Revert"]),
             ("Completed", "", ["Revert"]),
@@ -158,7 +158,7 @@ struct UpdateTests {
         #expect(await !console.get(Self.path).text.contains("Start now"))
     }
 
-    @Test("A rollout is paused, resumed and aborted, but not reverted while it runs")
+    @Test("A rollout is paused, resumed and aborted")
     func controlsRollout() async throws {
         let console = try await console(with: approved("Progressing"))
         // There is nothing to resume, and the viewer is refused all the same.
@@ -167,7 +167,6 @@ struct UpdateTests {
         #expect(try await stored(console).isPaused)
         #expect(await console.post(Self.path + "/resume").location == Self.path)
         #expect(try await !stored(console).isPaused)
-        #expect(await console.get(Self.path + "/revert").text.contains("is in progress"))
 
         #expect(await console.get(Self.path + "/abort").text.contains("finishes or rolls back"))
         #expect(try await !stored(console).isAborted)

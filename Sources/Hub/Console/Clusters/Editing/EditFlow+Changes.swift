@@ -1,4 +1,5 @@
 import CorbelAPI
+import Operations
 import Planning
 import WebUI
 
@@ -25,6 +26,40 @@ extension EditFlow {
         EditFlow(
             title: "Edit variables", start: ClusterEdit(changing: cluster), steps: [VariableStep()],
             action: "Save the variables", consequences: updating, destination: (nil, "The variables are saved."))
+    }
+
+    static func changing(_ title: String, in step: any EditStep) -> @Sendable (EdgeCluster, PageContext) -> EditFlow {
+        { cluster, _ in
+            EditFlow(
+                title: title, start: ClusterEdit(changing: cluster), steps: [step], action: "Save",
+                consequences: updating, destination: (nil, "The change is saved."))
+        }
+    }
+
+    static func upgrading(_ cluster: EdgeCluster, _ context: PageContext) async throws -> EditFlow {
+        let all = try await Upgrade.all(for: cluster, context)
+        guard let upgrade = all.first(where: { $0.id == context.parameter("profile") }) else {
+            throw StatusError(.notFound, "\(cluster.name) has no such upgrade any more")
+        }
+        var edit = ClusterEdit(changing: cluster)
+        edit.newProfile = upgrade.isNew ? upgrade.profile : nil
+        let follows = cluster.profiles.contains {
+            upgrade.profile.isNamed(by: $0) && $0.version == ProfileReference.latest
+        }
+        if !follows { edit.cluster.use(upgrade.profile) }
+        let creation =
+            "The profile \(upgrade.profile.title) is created. Clusters that follow `latest` get an update too."
+        return EditFlow(
+            title: "Upgrade \(upgrade.title)", start: edit, action: "Request the upgrade",
+            consequences: (upgrade.isNew ? [creation] : []) + updating, destination: (nil, "The upgrade is requested."))
+    }
+
+    static func includingRevertedChanges(in cluster: EdgeCluster, _: PageContext) -> EditFlow {
+        var edit = ClusterEdit(changing: cluster)
+        edit.cluster.includeRevertedChanges()
+        return EditFlow(
+            title: "Apply the reverted change again", start: edit, action: "Request the change",
+            consequences: updating, destination: (nil, "The change is requested again."))
     }
 
     static func addingHosts(to cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {

@@ -36,7 +36,7 @@ struct EditFlow: Sendable {
     let destination: (tab: String?, notice: String)
 
     static func route(
-        _ pattern: String, _ flow: @escaping @Sendable (EdgeCluster, PageContext) throws -> EditFlow
+        _ pattern: String, _ flow: @escaping @Sendable (EdgeCluster, PageContext) async throws -> EditFlow
     ) -> Route {
         .form(pattern) { context in
             try await flow(context.read(EdgeCluster.self), context).page(context)

@@ -53,17 +53,42 @@ struct EditReview {
 
     private func details(of plan: ClusterPlan) -> HTML {
         let view = PlanView(plan)
-        guard let original = edit.original, original.pools != edit.cluster.pools else { return view.html }
-        // The rest of the plan is that of a pending update, which this change neither causes nor approves.
-        let findings = view.findings.map(PlanView.notice)
+        guard let original = edit.original else { return view.html }
+        // Otherwise, the rest of the plan is that of a pending update, which this change neither causes nor approves.
+        let isOwn = plan.plan.hasChanges && plan.revision.name != original.latestRevision
+        var planned = original
+        for key in ["profiles", "variables", "pools"] {
+            planned.spec[key] = edit.cluster.spec[key]
+        }
+        var parts = isOwn ? [] : view.findings.map(PlanView.notice)
+        if isOwn, !original.runsDesiredRevision {
+            parts.append(.notice("An earlier change has not been rolled out yet. This plan includes it.", .attention))
+        }
+        if original.pools != edit.cluster.pools { parts.append(members(in: plan)) }
+        if planned.editableText != edit.cluster.editableText || !isOwn && original.pools == edit.cluster.pools {
+            parts.append(changes(from: original, needsUpdate: isOwn))
+        }
+        return HTML(parts + (isOwn ? [view.html] : []))
+    }
+
+    private func changes(from original: EdgeCluster, needsUpdate: Bool) -> HTML {
+        let diff = DiffView(
+            from: original.editableText, to: edit.cluster.editableText, oldTitle: "Current", newTitle: "Pending")
+        var subtitle = needsUpdate ? "What the plan below does not list takes effect at once." : "It needs no update."
+        if original.spec["certificates"] != edit.cluster.spec["certificates"] {
+            subtitle += " A renewal of certificates restarts the API server of each control-plane host in turn."
+        }
+        return .card("Changes", subtitle: subtitle) { diff.html }
+    }
+
+    private func members(in plan: ClusterPlan) -> HTML {
         let rows = plan.membership.map { change -> [HTML] in
             let badge: HTML = change.joins ? .badge("Joins", .progress) : .badge("Leaves", .warning)
             return [HTML(text: change.host), badge, HTML(text: change.pool)]
         }
-        let unchanged = "No host joins or leaves now: only spares and hosts beyond a pool's size change."
-        let card = HTML.card("Members") {
+        let unchanged = "No host joins or leaves now."
+        return HTML.card("Members") {
             rows.isEmpty ? HTML.paragraph(unchanged) : HTML.table(["Host", "Change", "Pool"], rows)
         }
-        return HTML(findings + [card])
     }
 }

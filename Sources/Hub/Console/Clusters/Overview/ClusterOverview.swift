@@ -7,34 +7,82 @@ import WebUI
 /// The first tab of a cluster: what needs attention, its hosts and their load, and its health.
 struct ClusterOverview {
     let cluster: ClusterDetails
+    var upgrades: [Upgrade] = []
 
     var page: any Page {
         let open = cluster.updates.filter { !$0.isFinal }.sorted { $0.order > $1.order }
         // The card of an update already shows why it has halted, and that it needs approval.
         let halts = open.compactMap(\.haltReason)
+        let health = HealthCard(cluster: cluster, omitted: halts)
         let explanation = Explanation(cluster.object, updates: cluster.updates, hosts: cluster.hosts, now: cluster.now)
         let waits = explanation.waits.filter { $0.reason != .pendingApproval && !halts.contains($0.message) }
+        let isNew = cluster.object.isProvisioning
         return cluster.page {
             for host in cluster.hosts { host.holdNotice(now: cluster.now) }
+            keptOut
+            if isNew { provisioning }
             for update in open { card(update) }
-            WaitList(waits: waits, now: cluster.now).section
+            health.problems
+            WaitList(waits: waits, explainedBy: health.findings, now: cluster.now).section
             stats
             HostDiagram(cluster: cluster).html
-            HTML("div", .class("cluster-columns")) { HTML([HealthCard(cluster: cluster, omitted: halts).html, facts]) }
+            Upgrade.card(of: upgrades, for: cluster)
+            isNew ? facts : HTML("div", .class("cluster-columns")) { HTML([health.html, facts]) }
+        }
+    }
+
+    private var keptOut: HTML {
+        let object = cluster.object
+        guard !object.keptOut.isEmpty else { return HTML() }
+        let text = object.keptOut.map(\.asSentence).joined(separator: " ")
+        return HTML.notice(text, .attention, title: "A change is reverted") {
+            HTML.row {
+                HTML.button("Show the profiles", link: ConsolePath.cluster(object, page: "layers"), style: .small)
+                if cluster.mayEdit {
+                    HTML.button("Apply it again", link: ConsolePath.cluster(object, page: "reapply"), style: .small)
+                }
+            }
+        }
+    }
+
+    private var provisioning: HTML {
+        let object = cluster.object
+        let layers = object.layers ?? []
+        let steps = [
+            ("Claim the hosts", object.phase != .pending),
+            ("Start Kubernetes", object.phase == .pivoting || object.isAtSite),
+            ("Pivot to the site", object.isAtSite),
+            (
+                "Install the layers (\(layers.count { $0.isReady }) ready)",
+                !layers.isEmpty && layers.allSatisfy { $0.isReady }
+            ),
+            ("Join the hosts (\(object.readyHosts) of \(object.desiredHosts))", false),
+        ]
+        let current = steps.firstIndex { !$0.1 } ?? 0
+        return HTML.card("Provisioning", tone: .progress) {
+            HTML.steps(isInline: true) {
+                for (index, step) in steps.enumerated() {
+                    HTML.step(step.0, step.1 ? .done : index == current ? .current : .upcoming)
+                }
+            }
         }
     }
 
     private func card(_ update: ClusterUpdate) -> HTML {
         let status = DisplayStatus(update)
-        let title = update.needsDecision ? "An update is waiting for approval" : "Update \(status.label.lowercased())"
-        let link = HTML.button(
-            update.needsDecision ? "Review the update" : "Open the update", link: ConsolePath.update(update),
-            style: update.needsDecision ? .primary : .normal)
-        return HTML.card(title, tone: status.tone, actions: link) {
+        let path = ConsolePath.update(update)
+        let canRevert = cluster.mayRevert && update.isApproved && update.toRevision == cluster.object.latestRevision
+        let buttons = HTML.row {
+            if canRevert { HTML.button("Revert", link: path + "/revert", icon: .history) }
+            HTML.button(
+                update.needsDecision ? "Review the update" : "Open the update", link: path,
+                style: update.needsDecision ? .primary : .normal)
+        }
+        let subtitle = "\(status.label). \(update.byline)"
+        return HTML.card(update.title, subtitle: subtitle, tone: status.tone, actions: buttons) {
             HTML.paragraph(update.awaitsApproval ? update.effect : update.progress)
             if let halt = update.haltReason {
                 HTML("p") { HTML("strong") { halt } }
-                if !update.isAborted { HTML.paragraph("Open the update to retry, abort or revert it.") }
             } else if let forecast = ForecastText(update: update).sentence {
                 HTML.paragraph("Forecast: \(forecast).")
             }
@@ -84,5 +132,12 @@ struct ClusterOverview {
                 HTML.fact("Created") { HTML.ago(object.creationTimestamp, now: cluster.now) }
             }
         }
+    }
+}
+
+extension ClusterOverview {
+    init(_ context: PageContext) async throws {
+        cluster = try await ClusterDetails(context)
+        if !cluster.object.isProvisioning { upgrades = try await Upgrade.all(for: cluster.object, context) }
     }
 }

@@ -3,7 +3,7 @@ import HTML
 import Reports
 import WebUI
 
-/// The health of a cluster, and each check with its findings and its age.
+/// The problems of a cluster, one row for each cause, and each health check with its age.
 struct HealthCard {
     let cluster: ClusterDetails
     /// The messages of findings that the page shows elsewhere.
@@ -11,20 +11,36 @@ struct HealthCard {
 
     var html: HTML {
         let level = isCurrent ? cluster.object.health?.level ?? .unknown : .unknown
-        let others = findings.filter { $0.reason?.check == nil }
         return HTML.card("Health", subtitle: summary(level), actions: Self.badge(level)) {
             HTML.table(["Check", "Result", "Last change", "Data"], HealthCheck.Name.allCases.map(row))
             HTML.detail(cluster.object.restoreDrillSentence(now: cluster.now))
-            for finding in others { HTML.row { HTML([Self.badge(finding.level), paragraph(finding)]) } }
         }
     }
 
-    private var findings: [HealthStatus.Finding] {
+    var problems: HTML {
+        guard !findings.isEmpty else { return HTML() }
+        let subtitle = isCurrent ? "" : "From the site's last report."
+        return HTML.card(
+            "Problems", subtitle: subtitle, tone: findings.contains { $0.level == .red } ? .danger : .warning
+        ) {
+            Causes.table(of: findings, in: cluster.object)
+        }
+    }
+
+    var findings: [HealthStatus.Finding] {
         // The site cannot report its own outage.
         let outage = (cluster.object.health?.findings ?? []).filter {
             $0.reason == .kubernetesDown || $0.reason == .datastoreAlarm
         }
-        return (outage + (cluster.object.lastKnownHealth?.findings ?? [])).filter { !omitted.contains($0.message) }
+        let reported = (cluster.object.lastKnownHealth?.findings ?? []).filter { !outage.contains($0) }
+        let expected: [HealthStatus.Reason?] =
+            cluster.object.isProvisioning
+            ? [
+                .noHosts, .hostBooting, .nodeMissing, .nodeNotReady, .layerMissing, .layerNotReady, .systemPodNotReady,
+                .profileDrift,
+            ]
+            : []
+        return (outage + reported).filter { !omitted.contains($0.message) && !expected.contains($0.reason) }
     }
 
     /// Whether the owner's report still holds. An owner reports every change at once, and nothing in between.
@@ -35,8 +51,8 @@ struct HealthCard {
     private func summary(_ level: HealthStatus.Level) -> String {
         switch level {
         case .green: "All components are healthy."
-        case .yellow: "Nothing is critical, but there are warnings below."
-        case .red: "An error below needs attention."
+        case .yellow: "Nothing is critical, but there are problems."
+        case .red: "A problem needs attention."
         case .unknown: cluster.site.staleReportWarning ?? "The hub has no current report."
         }
     }
@@ -44,13 +60,12 @@ struct HealthCard {
     private func row(_ name: HealthCheck.Name) -> [HTML] {
         if name == .datastore, let alarm = findings.first(where: { $0.reason == .datastoreAlarm }) {
             // The hosts report an alarm directly to the hub, so it is newer than the site's last report.
-            let subject = HTML([HTML("strong") { name.title }, paragraph(alarm)])
-            return [subject, Self.badge(alarm.level), HTML(), HTML(text: "Current")]
+            return [HTML("strong") { name.title }, Self.badge(alarm.level), HTML(), HTML(text: "Current")]
         }
         let check = cluster.object.healthChecks.first { $0.name == name }
         let level = check?.level ?? .unknown
         let messages = findings.filter { $0.reason?.check == name }
-        let notes = level == .green ? [HTML.detail(summary(ofGreen: name))] : messages.map(paragraph)
+        let notes = level == .green ? [HTML.detail(summary(ofGreen: name))] : []
         let isOutdated = !isCurrent && level != .unknown
         return [
             HTML([HTML("strong") { name.title }] + notes),
@@ -60,9 +75,8 @@ struct HealthCard {
         ]
     }
 
-    private func paragraph(_ finding: HealthStatus.Finding) -> HTML { Causes.paragraph(finding, in: cluster.object) }
-
     private func summary(ofGreen name: HealthCheck.Name) -> String {
+        if name == .profileDrift, !cluster.object.keptOut.isEmpty { return "The cluster matches its revision" }
         guard name == .datastore, let usage = cluster.object.memberDetails.compactMap({ $0.datastoreUsage }).max()
         else { return name.condition }
         return "\(name.condition), and uses less than \(usage + 10) % of its quota"

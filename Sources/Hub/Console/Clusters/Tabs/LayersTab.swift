@@ -1,6 +1,8 @@
 import CorbelAPI
 import HTML
+import Profiles
 import Reports
+import Revisions
 import WebUI
 
 /// The layers that a cluster runs, as a stack, and the profiles that it requests.
@@ -17,7 +19,8 @@ struct LayersTab {
         let tab = LayersTab(
             cluster: cluster, revision: try await context.find(ClusterRevision.self, in: object.namespace, name: name),
             profiles: try await context.profiles(availableTo: object))
-        return cluster.page { HTML([HTML.columns { HTML([tab.stack, tab.profileList]) }, tab.storage]) }
+        let upgrades = Upgrade.card(of: try await Upgrade.all(for: object, context), for: cluster)
+        return cluster.page { HTML([HTML.columns { HTML([tab.stack, tab.profileList]) }, upgrades, tab.storage]) }
     }
 
     private var stack: HTML {
@@ -71,7 +74,10 @@ struct LayersTab {
             return [HTML(text: reference.name), HTML(text: reference.version), .badge("Not found", .danger)]
         }
         let overridden = reference.overrides.map { $0.name }.joined(separator: ", ")
-        let note = overridden.isEmpty ? "" : "This cluster overrides values of \(overridden)."
+        let isReverted = cluster.object.revertedEdits.undone(in: profile) != profile
+        let note =
+            (overridden.isEmpty ? "" : "This cluster overrides values of \(overridden). ")
+            + (isReverted ? "A reverted edit stays out of this cluster." : "")
         return [
             HTML([.link(ConsolePath.profile(profile), profile.profileName), .detail(note)]),
             HTML(text: profile.version), HTML(text: profile.type?.rawValue ?? ""),

@@ -16,15 +16,11 @@ enum UpdatesTab {
 
     private static func columns(now: Timestamp) -> [TableColumn<ClusterUpdate>] {
         [
-            TableColumn("Update") { HTML([.link(ConsolePath.update($0), $0.name), .detail(changedLayers(of: $0))]) },
+            TableColumn("Update") { HTML([.link(ConsolePath.update($0), $0.title), .detail($0.name)]) },
+            TableColumn("Author") { HTML.value($0.author) },
             TableColumn("State") { DisplayStatus($0).badge },
             TableColumn("Impact") { $0.plan.impact.rawValue },
             TableColumn("Created") { HTML.ago($0.creationTimestamp, now: now) },
         ]
-    }
-
-    private static func changedLayers(of update: ClusterUpdate) -> String {
-        (update.plan.layers.map { $0.name } + (update.plan.settings.isEmpty ? [] : ["settings"])).joined(
-            separator: ", ")
     }
 }

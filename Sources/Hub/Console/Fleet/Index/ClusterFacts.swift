@@ -54,7 +54,7 @@ struct ClusterFacts: Sendable {
         } else if isRunning, level == .red {
             DisplayStatus(.danger, "Unhealthy", detail: finding)
         } else if desiredUpdate?.needsDecision == true {
-            DisplayStatus(.attention, "Waiting for approval")
+            DisplayStatus(.attention, "Pending approval")
         } else if let wait = waits.first(where: { Self.operatorWaits.contains($0.reason) }) {
             DisplayStatus(.attention, "Action required", detail: wait.message)
         } else if phase == .running, !runsDesiredRevision, !awaitsWindow {
@@ -67,7 +67,7 @@ struct ClusterFacts: Sendable {
             DisplayStatus(.neutral, "Unknown", detail: waits.first?.message ?? finding)
         } else if awaitsWindow {
             DisplayStatus(
-                .progress, "Waiting for its window", detail: "The change continues in the next maintenance window.")
+                .progress, "Outside window", detail: "The change continues in the next maintenance window.")
         } else {
             DisplayStatus(.progress, phaseLabel, detail: waits.first?.message ?? finding)
         }
@@ -77,7 +77,7 @@ struct ClusterFacts: Sendable {
     private static func status(outdatedBy update: UpdateRow?) -> DisplayStatus {
         if let update, !update.isAborted, !update.isFinal {
             let detail = "The change is approved and starts as soon as the site receives it."
-            return DisplayStatus(.progress, "Being updated", detail: detail)
+            return DisplayStatus(.progress, "Updating", detail: detail)
         }
         let detail = "The last change was aborted, so the cluster does not run the requested revision."
         return DisplayStatus(.attention, "Out of sync", detail: detail)
@@ -93,10 +93,10 @@ struct ClusterFacts: Sendable {
 
     private var phaseLabel: String {
         switch phase {
-        case .pending, .provisioning, .pivoting: "Being provisioned"
-        case .updating: "Being updated"
-        case .deleting: "Being deleted"
-        case .running: "Settling"
+        case .pending, .provisioning, .pivoting: "Provisioning"
+        case .updating: "Updating"
+        case .deleting: "Deleting"
+        case .running: "Reconciling"
         }
     }
 }

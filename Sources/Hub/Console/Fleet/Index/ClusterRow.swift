@@ -14,6 +14,7 @@ struct ClusterRow: Sendable {
     let name: String
     let labels: [String: String]
     let profiles: [Profile]
+    let revertedEdits: [RevertedEdit]
     let phase: EdgeCluster.Phase
     let health: HealthStatus.Level
     /// The running version, without a leading `v`.
@@ -41,6 +42,7 @@ struct ClusterRow: Sendable {
         name = cluster.name
         labels = cluster.labels
         profiles = cluster.profiles.map { Profile(name: $0.name, version: $0.version) }
+        revertedEdits = cluster.revertedEdits
         phase = cluster.phase
         health = cluster.health?.level ?? .unknown
         kubernetesVersion = cluster.kubernetesVersion.map { $0.hasPrefix("v") ? String($0.dropFirst()) : $0 }

@@ -7,6 +7,8 @@ struct UpdateRow: Sendable {
     let namespace: String
     let name: String
     let cluster: String
+    let title: String
+    let author: String?
     let status: DisplayStatus
     let phase: ClusterUpdate.Phase
     let impact: Impact
@@ -21,6 +23,8 @@ struct UpdateRow: Sendable {
         namespace = update.namespace
         name = update.name
         cluster = update.clusterName
+        title = update.title
+        author = update.author
         status = DisplayStatus(update)
         phase = update.phase
         impact = update.plan.impact

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Revisions
 import WebUI
 
 /// A profile that is being edited. It travels in a hidden field of the editor's form, so the hub keeps no state and
@@ -27,45 +28,10 @@ struct ProfileDraft: Sendable {
 
     /// Moves the edits onto the spec that another user has stored. Where both changed a field, the draft's value stays.
     mutating func rebase(onto stored: JSONValue) {
-        profile.spec = Self.merge(base: base, own: profile.spec, other: stored) ?? profile.spec
+        profile.spec = JSONValue.merging(from: base, to: stored, into: profile.spec) ?? profile.spec
         base = stored
         // The positions of layers and variables may have changed.
         (pane, findings) = (.review, [])
-    }
-
-    private static func merge(base: JSONValue?, own: JSONValue?, other: JSONValue?) -> JSONValue? {
-        if own == base { return other }
-        if other == base { return own }
-        if let left = own?.objectValue, let right = other?.objectValue {
-            var merged: JSONValue = [:]
-            for key in Set(left.keys + right.keys) {
-                merged[key] = merge(base: base?[key], own: left[key], other: right[key])
-            }
-            return merged
-        }
-        guard let start = names(in: base), let left = names(in: own), let right = names(in: other) else { return own }
-        // The order is the draft's, unless only the other user has changed it.
-        var order = left == start ? right : left
-        let rest = left == start ? left : right
-        for (index, name) in rest.enumerated() where !order.contains(name) {
-            let previous = index == 0 ? nil : order.firstIndex(of: rest[index - 1])
-            order.insert(name, at: previous.map { $0 + 1 } ?? 0)
-        }
-        return .array(
-            order.compactMap {
-                merge(base: element($0, in: base), own: element($0, in: own), other: element($0, in: other))
-            })
-    }
-
-    /// Returns the names in a list of layers, variables or manifests; `nil` for anything else, or if one is repeated.
-    private static func names(in list: JSONValue?) -> [String]? {
-        guard let elements = (list ?? []).arrayValue, elements.count <= 256 else { return nil }
-        let names = elements.compactMap { $0["name"]?.stringValue }
-        return Set(names).count == elements.count ? names : nil
-    }
-
-    private static func element(_ name: String, in list: JSONValue?) -> JSONValue? {
-        list?.arrayValue?.first { $0["name"]?.stringValue == name }
     }
 }
 

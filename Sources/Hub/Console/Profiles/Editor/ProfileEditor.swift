@@ -28,8 +28,14 @@ struct ProfileEditor {
     ) -> [Route] {
         let open = Route.page(pattern) { context in
             var draft = try await start(context)
-            draft.pane = context.query["open"].flatMap { ProfileDraft.Pane($0) } ?? .general
-            return try await ProfileEditor(context: context, draft: draft).page()
+            draft.pane = context.query["open"].flatMap { ProfileDraft.Pane($0) } ?? draft.pane
+            var editor = ProfileEditor(context: context, draft: draft)
+            do {
+                if draft.pane == .review { try await editor.check(thenReview: true) }
+            } catch {
+                editor.show(error)
+            }
+            return try await editor.page()
         }
         let post = Route.action(pattern) { context in
             let draft = try ProfileDraft(encoded: context.form.verbatim(ProfileDraft.field))
