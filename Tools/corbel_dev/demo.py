@@ -207,7 +207,7 @@ class Demo:
         login = f"as {TECHNICIAN} with the password {self.password}"
         directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
         return f"""
-The cluster {CLUSTER} is green.
+The cluster {CLUSTER} is healthy.
 
   Web application  http://127.0.0.1:{self.web_port.port}
   Prometheus       http://127.0.0.1:{self.prometheus_port.port}

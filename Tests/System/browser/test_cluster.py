@@ -90,7 +90,7 @@ def save_layer(console, layer: str, values: dict, name: str):
     console.inspect(f"lab-{name}-edited")
     console.click("Save")
     open_cluster(console)
-    console.see("An update is waiting for approval", seconds=SOON)
+    console.see("Pending approval. Requested by", seconds=SOON)
     console.click("Review the update")
 
 
@@ -128,6 +128,7 @@ def test_read_its_health(console):
 
 def test_download_a_kubeconfig_and_use_it(console):
     open_cluster(console, "Download Kubeconfig")
+    console.fill({"Directly": True})
     KUBECONFIG.write_bytes(console.download("Download", f"{CLUSTER}.kubeconfig").read_bytes())
     assert re.search(r"host-1 +Ready", kubectl("get", "nodes"))
     console.wait(
@@ -173,7 +174,7 @@ def test_review_an_upgrade_of_the_system_and_approve_it(console):
 def test_watch_the_rollout(console):
     open_cluster(console, "Updates")
     console.click(console.texts("tbody a")[0])
-    assert console.status != "Waiting for approval"
+    assert console.status != "Pending approval"
     console.wait("a host reboots", lambda: console.texts("rect.step-reboot") or console.status == "Halted", ROLLOUT)
     console.inspect("lab-rollout")
     expect_completed(console)

@@ -12,7 +12,9 @@ def test_the_editor_shows_a_chart_and_checks_its_values_without_a_cluster(browse
     for item in catalogue.kiosk("example.com/os:1@sha256:" + "0" * 64):
         new_hub.create("default", item)
     subprocess.run(["helm", "create", tmp_path / "web"], check=True)
-    (tmp_path / "web/README.md").write_text("# Web\n<script>document.title = 'taken'</script>")
+    (tmp_path / "web/README.md").write_text(
+        "# Web\n<script>document.title = 'taken'</script><form><img src=x></form>\n\n[link](javascript:alert(1))"
+    )
     subprocess.run([new_hub.program, "pack", "push", tmp_path / "web", "--kubeconfig", new_hub.kubeconfig], check=True)
     browser.use_cookie(new_hub.set_password())
     browser.open("/profiles/new?project=default")
@@ -23,7 +25,8 @@ def test_the_editor_shows_a_chart_and_checks_its_values_without_a_cluster(browse
     assert browser.texts(".yaml-copy .yaml-key") == ["charts", "web"]
     browser.press("The default values of the chart web")
     browser.press("The README of the chart web")
-    assert "replicaCount: 1" in browser.text() and "<script>" in browser.text()
+    browser.wait("the README is rendered", lambda: browser.texts(".readme h3") == ["Web"])
+    assert "replicaCount: 1" in browser.text() and not browser.texts(".readme :is(script, form, img, [href])")
     browser.click("Check")
     browser.see("The hub has found no problems")
 

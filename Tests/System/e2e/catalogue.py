@@ -27,6 +27,7 @@ ONLY_KUBEADM = {
     "kubernetes-conformance",
     "kubernetes-upgrade",
     "kubernetes-upgrade-broken",
+    "operators-week",
     "patch-day",
     "pool-settings",
     "quickstart",

@@ -198,6 +198,18 @@ class Scenario:
 
         self.expect(f"the update is {phase}", is_in_phase, seconds)
 
+    def revert(self, *options: str) -> dict:
+        """Reverts the latest change, and returns the update that does so, once the hub has created it."""
+        shown = json.loads(
+            self.lab.hub.corbel("rollout", "revert", CLUSTER, "--yes", "--no-wait", "-o", "json", *options)
+        )
+
+        def found() -> list[dict]:
+            return [update for update in self.lab.updates() if update["metadata"]["name"] == shown["update"]]
+
+        self.expect("the hub creates the revert", lambda: (bool(found()), shown["update"]), ROLLOUT)
+        return found()[0]
+
     def roll_out(self, update: dict, *options: str):
         self.approve(update, *options)
         self.expect_phase(update)

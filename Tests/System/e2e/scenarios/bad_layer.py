@@ -4,7 +4,7 @@ import json
 
 from corbel_dev.lab.api import field, name
 from corbel_dev.lab.containers import NGINX_IMAGE
-from corbel_dev.lab.lab import CLUSTER, FIRST_VERSION, control_plane, edge_cluster
+from corbel_dev.lab.lab import FIRST_VERSION, control_plane, edge_cluster
 
 from .. import checks
 from ..scenario import ROLLOUT, Scenario
@@ -25,7 +25,7 @@ def run(test: Scenario):
     test.check("the approval waits for the rehearsal", "forecast" in test.current(update)["spec"], shown)
     test.check("it shows the new object", "the drawer is stuck" in shown and "runs the new image" in shown)
     expect_halt(test, update, "has exited with code 3", "Last log lines of till", "the drawer is stuck")
-    lab.hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait")
+    test.revert()
     test.expect("no update is open", lambda: (not field(lab.cluster(), "status", "openUpdates"), ""))
     test.expect_green()
 
@@ -60,7 +60,7 @@ def run(test: Scenario):
     checks.expect_web(test, hosts)
 
     test.say("that update is reverted")
-    lab.hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait")
+    test.revert()
     version = lab.cluster()["spec"]["profiles"][0]["version"]
     test.check("the revert passes over the updates that have halted", version == FIRST_VERSION, version)
     test.expect("the workload is gone", lambda: (not lab.site.items(DEPLOYMENTS), ""))

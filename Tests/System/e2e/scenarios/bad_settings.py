@@ -4,7 +4,7 @@ import base64
 import json
 
 from corbel_dev.lab.api import field, name
-from corbel_dev.lab.lab import CLUSTER, control_plane, edge_cluster
+from corbel_dev.lab.lab import control_plane, edge_cluster
 from corbel_dev.lab.network import HUB_ADDRESS
 
 from .. import checks, processes
@@ -79,7 +79,7 @@ def expect_halt(test: Scenario, update: dict, cause: str):
 
 
 def revert(test: Scenario):
-    test.lab.hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait")
+    test.revert()
     expect_settled(test)
 
 

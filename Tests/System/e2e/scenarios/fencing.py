@@ -54,7 +54,7 @@ def run(test: Scenario):
             switched,
         )
 
-        test.say(f"{second.name}, which has no management controller, loses its power")
+        test.say(f"{second.name}, which has no BMC, loses its power")
         second.cut_power()
         test.expect("the site asks for a person", lambda: ("no management controller" in waits(test), waits(test)))
         test.check("the database stays", placement(test) == second.name and not is_tainted(test, second.name))

@@ -167,12 +167,7 @@ def missing_image(test: Scenario, page, worker: Host):
     show_cause(page, "PodStatus", "cannot be pulled")
     page.see("corbel.dev/lab/scale:1.0.1 cannot be pulled")
     page.inspect("pod-missing-image")
-    page.click("Show the update", "Abort", "Abort update", "Revert", "Revert update")
-    page.open(BASE)
-    page.see("An update is waiting for approval", seconds=SOON)
-    page.click("Review the update")
-    page.wait("the hub has rehearsed it", lambda: "Do not wait for the rehearsal" not in page.text(), SOON)
-    page.click("Approve this change")
+    page.click("Show the update", "Revert", "Revert update")
     expect_resolved(page, "PodStatus")
 
 
@@ -342,7 +337,7 @@ def outage(test: Scenario, page, worker: Host):
         "awaits approval",
         f"admin opened a shell on {worker.name}",
         "admin changed deployments/till",
-        "admin approved the ClusterUpdate",
+        "admin approved the update",
     ]:
         assert text in timeline, f"{text} is not in\n{timeline}"
 

@@ -32,8 +32,8 @@ def run(test: Scenario):
     explanation = json.loads(test.lab.hub.corbel("explain", name(update), "-o", "json"))
     findings = "; ".join(explanation["findings"])
     test.check(
-        "`corbel explain` names the host, and says that the cause lies with it",
-        f"{first.name} rolled back" in findings and "the cause lies with the host" in findings,
+        "`corbel explain` names the host, and says that caused by it",
+        f"{first.name} rolled back" in findings and "caused by the host" in findings,
         findings,
     )
     remedies = "; ".join(wait["unblockedBy"] for wait in explanation["waits"])

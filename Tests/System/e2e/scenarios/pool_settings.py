@@ -63,8 +63,7 @@ def run(test: Scenario):
     test.expect_green()
 
     test.say("the change is reverted")
-    lab.hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait")
-    test.expect_phase(lab.updates()[-1])
+    test.expect_phase(test.revert())
     expect_settings(50, has_socket=False)
     test.check("the worker has the cluster's OS image again", worker.run("cat", "/usr/lib/os-release") == release)
     test.expect_green()

@@ -1,10 +1,8 @@
 """Reverts a value that was rolled out, a profile that was edited in place, and a system that halted halfway."""
 
-import json
-
 from corbel_dev.lab import systems
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION
+from corbel_dev.lab.lab import FIRST_VERSION
 from corbel_dev.lab.traffic import fetch
 
 from .. import checks
@@ -55,8 +53,6 @@ def break_other_systems(host: Host):
 
 
 def revert(test: Scenario, *options: str):
-    hub = test.lab.hub
-    result = json.loads(hub.corbel("rollout", "revert", CLUSTER, "--approve", "--no-wait", "-o", "json", *options))
-    test.expect_phase(hub.api.get(f"{CORBEL_API}/clusterupdates/{result['update']}"))
+    test.expect_phase(test.revert(*options))
     version = test.lab.cluster()["spec"]["profiles"][0]["version"]
     test.check("the cluster's spec has the previous version of its profile", version == FIRST_VERSION, version)

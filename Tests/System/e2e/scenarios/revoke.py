@@ -18,7 +18,7 @@ IS_SMALL = True
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 SECRETS = "/api/v1/namespaces/default/secrets"
 MACHINES = f"/apis/infrastructure.cluster.x-k8s.io/v1beta1/namespaces/{SITE_NAMESPACE}/hostmachines"
-REFUSAL = "is revoked, or is no member"
+REFUSAL = "is revoked, or is not a member"
 
 
 class Thief:
