@@ -133,12 +133,13 @@ MINORS ?= 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3
 e2e-minors: ## the scenario provision on each minor version of Kubernetes
 	for version in $(MINORS); do $(MAKE) e2e SCENARIO=provision KUBERNETES=$$version; done
 
-screenshots: ## takes the pictures of the documentation again: the fleet's with made-up sites, the others on a real one
+screenshots: install-screenshots ## takes the pictures of the documentation again, all but the fleet's on a real cluster
 	$(MAKE) browser-test-short SCREENSHOTS=.build/screenshots/made-up
 	$(MAKE) e2e SCENARIO=operators-week
 	for picture in docs/images/*.png; do \
 	    name=$$(basename $$picture .png); from=$$([ $$name = fleet ] && echo made-up || echo operators-week); \
-	    cp .build/screenshots/$$from/$$name.light.wide.png $$picture; \
+	    height=$$(case $$name in rehearsal | revert) echo 1450 ;; *) echo 1090 ;; esac); \
+	    gm convert .build/screenshots/$$from/$$name.light.wide.png -crop 1360x$$height+0+0 +dither -colors 256 $$picture; \
 	done
 
 lab-test: install-scenarios debug-programs ## tests of the tools, and of the scripts that need root and containerd

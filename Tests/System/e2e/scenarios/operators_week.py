@@ -107,7 +107,6 @@ def provision(test: Scenario, page):
     page.inspect("provisioning")
     expect_healthy(page, seconds=PROVISIONING)
     test.lab.connect()
-    page.inspect("cluster")
 
 
 def upload_chart(test: Scenario, page, version: str):
@@ -219,6 +218,7 @@ def restore_text(test: Scenario, page):
     page.open(BASE)
     page.wait("the notice is gone", lambda: "A change is reverted" not in page.text())
     assert page.status == "Healthy", page.text()
+    page.inspect("cluster")
 
 
 def look_around(test: Scenario, page):
