@@ -44,7 +44,7 @@ def test_the_first_visit_leads_from_the_one_time_code_to_a_cluster(browser, new_
     browser.click("Next")
     browser.fill({"first": True}, within="Control plane")
     browser.click("Next", "Show the plan", "Create the cluster")
-    assert (browser.path, browser.status) == ("/clusters/default/shop", "Being provisioned")
+    assert (browser.path, browser.status) == ("/clusters/default/shop", "Provisioning")
     browser.inspect("cluster-provisioning")
 
 

@@ -59,7 +59,7 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(console, fleet):
 
 def test_a_rollout_is_paused_and_resumed(console, fleet):
     update = f"{API}/namespaces/{PROJECT}/clusterupdates/{fleet.shops['dresden'].update}"
-    console.click("In progress", within="dresden")
+    console.click("Progressing", within="dresden")
     assert {"Download", "Write", "Drain", "Reboot", "Validate"} < set(console.texts(".rollout-legend li"))
     console.click("Pause")
     assert fleet.call("GET", update)["spec"]["paused"]

@@ -23,7 +23,7 @@ struct WaitList {
     private func row(_ wait: RecordedWait) -> [HTML] {
         // Most messages name the object already.
         let name = wait.on.split { $0 == " " || $0 == "/" }.last
-        let words = wait.message.split { " ,:;`".contains($0) }
+        let words = wait.message.split { " ,:;`/".contains($0) }
         let isNamed = name.map { words.contains($0) } ?? true
         let kind = wait.on.prefix { $0 != "." && $0 != " " }
         let on = isNamed ? "" : " (\(kind)\(wait.on.drop { $0 != " " }))"

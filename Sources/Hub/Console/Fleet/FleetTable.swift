@@ -67,6 +67,7 @@ struct FleetTable {
         guard let update = cluster.pendingUpdate else { return .dash }
         let progress = update.affectedHosts.flatMap { $0 > 0 ? "\(update.updatedHosts) of \($0) hosts" : nil }
         let link = HTML.link(update.path, update.needsDecision ? "Review" : update.status.label)
-        return HTML("span", .class("fleet-line")) { HTML([link, .muted(progress ?? update.impact.rawValue)]) }
+        let line = HTML("span", .class("fleet-line")) { HTML([link, .muted(progress ?? update.impact.rawValue)]) }
+        return HTML([line, .detail(update.title + (update.author.map { " by \($0)" } ?? ""))])
     }
 }

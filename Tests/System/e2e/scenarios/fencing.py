@@ -56,7 +56,7 @@ def run(test: Scenario):
 
         test.say(f"{second.name}, which has no BMC, loses its power")
         second.cut_power()
-        test.expect("the site asks for a person", lambda: ("no management controller" in waits(test), waits(test)))
+        test.expect("the site asks for a person", lambda: ("no BMC" in waits(test), waits(test)))
         test.check("the database stays", placement(test) == second.name and not is_tainted(test, second.name))
         lab.site.kubectl("annotate", "node", second.name, "corbel.dev/powered-off=true")
         test.expect(f"the database moves to {first.name}", lambda: (placement(test) == first.name, waits(test)))
