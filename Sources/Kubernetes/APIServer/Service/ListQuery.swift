@@ -32,12 +32,20 @@ struct ListQuery: Sendable {
 
     var selectsEverything: Bool { labels == .everything && fields == .everything }
 
-    /// The prefix of all keys that can match: the whole key if the query selects an object by name.
+    /// The kinds whose names start with that of their cluster, and of which a fleet has the most.
+    private static let namedAfterCluster = [ClusterRevision.groupKind, ClusterUpdate.groupKind]
+
+    /// The prefix of all keys that can match: the whole key if the query selects an object by name, and the start of
+    /// the name if it selects the revisions or updates of one cluster.
     var prefix: StoreKey {
         let prefix = StoreKeys.prefix(of: definition, namespace: namespace)
-        guard definition.isNamespaced != namespace.isEmpty, let name = fields.exactValue(of: ["metadata", "name"])
-        else { return prefix }
-        return StoreKey(prefix.text + name)
+        guard definition.isNamespaced != namespace.isEmpty else { return prefix }
+        if let name = fields.exactValue(of: ["metadata", "name"]) { return StoreKey(prefix.text + name) }
+        let cluster = labels.requirements.first {
+            $0.key == WellKnown.clusterName && $0.operator == .in && $0.values.count == 1
+        }
+        guard let cluster, Self.namedAfterCluster.contains(definition.groupKind) else { return prefix }
+        return StoreKey(prefix.text + cluster.values[0] + "-")
     }
 
     func selects(_ object: Unstructured) -> Bool { labels.matches(object.labels) && fields.matches(object) }

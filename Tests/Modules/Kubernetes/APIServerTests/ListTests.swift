@@ -1,12 +1,23 @@
-import APIServer
+import APIMachinery
 import CorbelAPI
 import ResourceClient
 import ResourceStore
 import Testing
 
+@testable import APIServer
+
 @Suite("Lists")
 struct ListTests {
     private let maps = Server.configMaps
+
+    @Test(
+        "The updates of one cluster are read without those of the others",
+        arguments: [("=shop-1", "shop-1-"), ("!=shop-1", ""), (" in (shop-1,shop-2)", ""), ("", "")])
+    func narrowsToCluster(condition: String, start: String) throws {
+        var query = ListQuery(definition: ClusterUpdate.definition, namespace: "default")
+        query.labels = try LabelSelector(parsing: WellKnown.clusterName + condition)
+        #expect(query.prefix.text == "/default/corbel.dev/clusterupdates/default/" + start)
+    }
 
     @Test("All pages of a list show the same revision, whatever is written meanwhile")
     func pagesShareOneRevision() async throws {
