@@ -7,35 +7,6 @@ enum ForecastPolicy {
     /// The maximum number of hosts in an automatic rehearsal: the work grows with the square of their number.
     static let hostLimit = 64
 
-    /// An update that waits for its forecast. It is read again before its rehearsal, because the queue may take hours.
-    struct QueuedUpdate: Sendable, Hashable {
-        var key: ObjectKey
-        /// The names of all updates of its cluster.
-        var history: [String]
-    }
-
-    /// Returns the updates that need a forecast, oldest first. The tenants take turns.
-    ///
-    /// - Parameters:
-    ///   - updates: All updates.
-    ///   - skipped: The UIDs of updates to leave out.
-    static func queue(of updates: [ClusterUpdate], except skipped: Set<String>) -> [QueuedUpdate] {
-        let histories = Dictionary(grouping: updates, by: \.clusterKey).mapValues { $0.map(\.name) }
-        let oldestFirst = updates.filter { $0.needsForecast && !skipped.contains($0.uid) }.sorted {
-            ($0.creationTimestamp?.rfc3339 ?? "", $0.key) < ($1.creationTimestamp?.rfc3339 ?? "", $1.key)
-        }
-        var turns: [TenantName: Int] = [:]
-        var rounds: [[QueuedUpdate]] = []
-        for update in oldestFirst {
-            let tenant = TenantName(ofProject: update.namespace)
-            let turn = turns[tenant, default: 0]
-            turns[tenant] = turn + 1
-            if turn == rounds.count { rounds.append([]) }
-            rounds[turn].append(QueuedUpdate(key: update.key, history: histories[update.clusterKey] ?? []))
-        }
-        return Array(rounds.joined())
-    }
-
     /// Returns what to rehearse, or why that is not possible.
     ///
     /// - Parameters:
@@ -89,8 +60,6 @@ enum ForecastPolicy {
 }
 
 extension ClusterUpdate {
-    fileprivate var clusterKey: ObjectKey { EdgeCluster.key(namespace: namespace, name: self.clusterName) }
-
     /// Whether the update awaits approval and has no forecast for its target revision.
     var needsForecast: Bool {
         awaitsRehearsal && canUseForecast

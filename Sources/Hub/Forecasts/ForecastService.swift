@@ -6,15 +6,14 @@ public import Logging
 public import Planning
 public import ResourceClient
 public import Revisions
+import Synchronization
 
-/// Adds a forecast to every update that awaits approval, one at a time.
+/// Adds a forecast to every update that awaits approval. It asks many sites at once, and rehearses one update at a
+/// time.
 ///
 /// No reconciler waits for the service, and it may be stopped at any time. Each update is rehearsed once; a failure is
 /// recorded in place of the forecast.
-public struct ForecastService: Sendable {
-    /// The length of a queue that suggests a change to a whole fleet.
-    private static let burstSize = 50
-
+public final class ForecastService: Sendable {
     let client: any ResourceClient
     let rehearser: any UpdateRehearser
     /// Returns what the hub has of the images of a target revision, given the revision that the site runs.
@@ -27,6 +26,13 @@ public struct ForecastService: Sendable {
     let workloads: @Sendable (ObjectKey) async throws -> SiteWorkloads
     let time: any TimeSource
     let logger: Logger
+
+    private let queue = Mutex(ForecastQueue())
+    /// For a rehearsal, the changes of a tenant take turns, and then the tenants.
+    private let changeTurns = FairSemaphore(width: ForecastQueue.limits.all, clientWidth: 1, capacity: .max)
+    private let tenantTurns = FairSemaphore(width: 1, clientWidth: 1, capacity: .max)
+    /// The completed updates that the clusters of a project borrow durations from, with the uptime of their reading.
+    private let samples = Mutex<[String: (updates: [ClusterUpdate], uptime: Duration)]>([:])
 
     public init(
         client: any ResourceClient, rehearser: any UpdateRehearser,
@@ -49,83 +55,56 @@ public struct ForecastService: Sendable {
 
     /// Runs until it is cancelled.
     public func run() async throws {
-        // The UIDs of existing updates whose forecast the API server has rejected.
-        var rejected: Set<String> = []
-        while true {
-            do {
-                let (queue, resourceVersion) = try await queue(&rejected)
-                if queue.isEmpty { try await waitForWork(after: resourceVersion, except: rejected) }
-                if queue.count >= Self.burstSize { try await waitForEndOfBurst(except: rejected) }
-                try await work(through: queue, &rejected)
-            } catch let error as StatusError {
-                logger.warning("a forecast is postponed; retrying", metadata: ["error": "\(error)"])
-                try await time.sleep(for: .seconds(5))
+        let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let observe: @Sendable (Unstructured, Bool) -> Void = { [self] object, isDeleted in
+            queue.withLock { $0.observe(ClusterUpdate(object), isDeleted: isDeleted, uptime: time.uptime) }
+            wake.yield()
+        }
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { [self] in
+                try await Reflector(client: client, time: time, logger: logger).streamAndWatch(
+                    ClusterUpdate.groupKind, item: { observe($0, false) }, listed: { _, _ in }, change: observe)
+            }
+            for await _ in wakeUps {
+                while let job = queue.withLock({ $0.start(uptime: time.uptime) }) {
+                    group.addTask { [self] in
+                        let ending = try await attempt(job)
+                        queue.withLock { $0.finish(job, ending, uptime: time.uptime) }
+                        wake.yield()
+                    }
+                }
             }
         }
     }
 
-    /// Works for about a minute. The queue is then made anew, so that another tenant's update does not wait for hours.
-    private func work(through queue: [ForecastPolicy.QueuedUpdate], _ rejected: inout Set<String>) async throws {
-        let end = time.uptime + .seconds(60)
-        var failure: StatusError?
-        for queued in queue {
-            do {
-                try await forecast(queued, &rejected)
-                if time.uptime > end { return }
-            } catch let error as StatusError {
-                failure = error
-            }
-        }
-        if let failure { throw failure }
-    }
-
-    /// Waits while more updates keep arriving, for one to two minutes at most, so that forecasts do not delay them.
-    private func waitForEndOfBurst(except rejected: Set<String>) async throws {
-        let pause = Duration.seconds(2)
-        var options = ListOptions()
-        options.limit = 1
-        for _ in 0..<30 {
-            let version = try await client.list(ClusterUpdate.groupKind, options).resourceVersion
-            let hasMore: Bool = try await firstResult(of: [
-                {
-                    try await waitForWork(after: version, except: rejected)
-                    return true
-                },
-                {
-                    try await time.sleep(for: pause)
-                    return false
-                },
-            ])
-            guard hasMore else { return }
-            try await time.sleep(for: pause)
+    private func attempt(_ job: ForecastQueue.Job) async throws -> ForecastQueue.Ending {
+        do {
+            return try await forecast(job) ? .done : .rejected
+        } catch let error as StatusError {
+            logger.warning("a forecast is postponed; retrying", metadata: ["error": "\(error)"])
+            try await time.sleep(for: .seconds(5))
+            return .postponed
         }
     }
 
-    /// Returns the updates that need a forecast, and the resource version of the list.
-    private func queue(
-        _ rejected: inout Set<String>
-    ) async throws -> ([ForecastPolicy.QueuedUpdate], resourceVersion: String) {
-        let list = try await client.list(ClusterUpdate.groupKind, ListOptions())
-        let updates = list.items.map { ClusterUpdate($0) }
-        rejected.formIntersection(updates.map(\.uid))
-        return (ForecastPolicy.queue(of: updates, except: rejected), list.resourceVersion)
-    }
-
-    /// Adds the forecast to an update, if it still needs one.
-    private func forecast(_ queued: ForecastPolicy.QueuedUpdate, _ rejected: inout Set<String>) async throws {
-        let history = try await client.find(ClusterUpdate.self, namespace: queued.key.namespace, names: queued.history)
-        guard let update = history.first(where: { $0.key == queued.key }), update.needsForecast else { return }
+    /// Adds the forecast to an update, if it still needs one. Returns `false` if the server rejects the forecast.
+    private func forecast(_ job: ForecastQueue.Job) async throws -> Bool {
+        guard let update = try await client.find(job.key).map({ ClusterUpdate($0) }), update.needsForecast else {
+            return true
+        }
+        let others = try await client.updates(ofCluster: update.clusterName, in: update.namespace)
+        let history = others.filter { $0.name != update.name } + [update]
         var content: ContentCheck?
         var outcome: RehearsalOutcome?
         do {
             content = try await contentCheck(of: update)
-            outcome = try await self.outcome(for: update, history, content)
+            outcome = try await self.outcome(for: update, history, content, job)
         } catch let error where (error as? StatusError)?.isTransient != true {
             try Task.checkCancellation()
             outcome = .refused(ForecastFailure(.forecastFailed, "\(error)"))
         }
-        guard let outcome else { return }
-        if try await !write(outcome, content, to: update) { rejected.insert(update.uid) }
+        guard let outcome else { return true }
+        return try await write(outcome, content, to: update)
     }
 
     /// Returns `nil` if the update's cluster, revision or layers are missing, which the rehearsal reports.
@@ -142,24 +121,21 @@ public struct ForecastService: Sendable {
         }
     }
 
-    /// Returns when an update needs a forecast, or when the server ends the watch.
-    private func waitForWork(after resourceVersion: String, except rejected: Set<String>) async throws {
-        var options = ListOptions()
-        options.resourceVersion = resourceVersion
-        for try await event in try await client.watch(ClusterUpdate.groupKind, options) {
-            switch event {
-            case .added(let object), .modified(let object):
-                let update = ClusterUpdate(json: object.json)
-                if update.needsForecast, !rejected.contains(update.uid) { return }
-            case .deleted, .bookmark: continue
-            }
+    /// Finding them may read all updates of the project, so they serve for a minute.
+    private func completedUpdates(in project: String) async throws -> [ClusterUpdate] {
+        let known = samples.withLock { samples in
+            samples = samples.filter { time.uptime - $1.uptime < .seconds(60) }
+            return samples[project]?.updates
         }
-        try await time.sleep(for: .seconds(1))
+        if let known { return known }
+        let updates = try await client.completedUpdates(in: project)
+        samples.withLock { $0[project] = (updates, time.uptime) }
+        return updates
     }
 
     /// Returns the rehearsal's outcome with the preflight findings added; `nil` if the update became obsolete.
     private func outcome(
-        for update: ClusterUpdate, _ history: [ClusterUpdate], _ content: ContentCheck?
+        for update: ClusterUpdate, _ history: [ClusterUpdate], _ content: ContentCheck?, _ job: ForecastQueue.Job
     ) async throws -> RehearsalOutcome? {
         let cluster = try await client.find(EdgeCluster.self, namespace: update.namespace, name: update.clusterName)
         let origins = update.plan.hosts.map(\.fromRevision) + [cluster?.currentRevision, update.fromRevision]
@@ -182,14 +158,14 @@ public struct ForecastService: Sendable {
         switch proposal {
         case .failure(let failure): return .refused(failure)
         case .success(var change):
-            let completed = try await client.completedUpdates(in: update.namespace)
+            let completed = try await completedUpdates(in: update.namespace)
             change.durations = change.durations.borrowing(for: change.cluster, from: completed)
             let images = await images(of: change)
             if change.cluster.isAtSite, SiteWorkloads.affects(change.plan, from: change.from) {
                 change.site = try await workloads(change.cluster.key)
             }
             let content = change.site.adding(to: content, for: change.plan)
-            let outcome = try await rehearsal(of: change, for: update)
+            let outcome = try await rehearsal(of: change, for: update, job)
             guard case .forecast(let forecast)? = outcome else { return outcome }
             let hosts = try await client.find(
                 EdgeHost.self, namespace: update.namespace, names: update.plan.hosts.map(\.name))
@@ -207,10 +183,19 @@ public struct ForecastService: Sendable {
     }
 
     /// Returns the outcome of the rehearsal; `nil` if the update became obsolete first.
-    private func rehearsal(of change: ProposedChange, for update: ClusterUpdate) async throws -> RehearsalOutcome? {
-        try await firstResult(of: [
-            { try await rehearser.rehearse(change) },
-            {
+    private func rehearsal(
+        of change: ProposedChange, for update: ClusterUpdate, _ job: ForecastQueue.Job
+    ) async throws -> RehearsalOutcome? {
+        let tenant = "\(TenantName(ofProject: update.namespace))"
+        _ = await changeTurns.enter(job.change)
+        defer { changeTurns.leave(job.change) }
+        _ = await tenantTurns.enter(tenant)
+        defer { tenantTurns.leave(tenant) }
+        try Task.checkCancellation()
+        guard let current = try await client.find(update.key), canUseForecast(current, as: update) else { return nil }
+        return try await firstResult(of: [
+            { [self] in try await rehearser.rehearse(change) },
+            { [self] in
                 try await waitUntilObsolete(update)
                 return nil
             },

@@ -7,7 +7,7 @@ import Revisions
 extension ResourceClient {
     /// Lists the updates of a cluster, or of all clusters if `name` is `nil`. The list is paginated, because the
     /// updates of a large fleet exceed the response size limit.
-    func updates(ofCluster name: String?, in namespace: String) async throws -> [ClusterUpdate] {
+    public func updates(ofCluster name: String?, in namespace: String) async throws -> [ClusterUpdate] {
         var options = name.map { ListOptions(namespace: namespace, ofCluster: $0) } ?? ListOptions(namespace: namespace)
         options.limit = 500
         var updates: [ClusterUpdate] = []

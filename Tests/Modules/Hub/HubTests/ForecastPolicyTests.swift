@@ -36,18 +36,46 @@ struct ForecastPolicyTests {
         #expect(update.needsForecast == isNeeded, "\(description)")
     }
 
-    @Test("The update that has waited longest comes first, and excluded ones are skipped")
-    func queuesOldestFirst() {
-        let updates = (0..<3).map { number -> ClusterUpdate in
-            var update = ForecastSample.update("u\(number)")
-            update.json["metadata", "uid"] = .string("uid\(number)")
-            update.json["metadata", "creationTimestamp"] = .string("2026-01-01T00:00:0\(9 - number)Z")
-            return update
+    private func queue(_ counts: KeyValuePairs<String, Int>) -> ForecastQueue {
+        var queue = ForecastQueue()
+        for (title, count) in counts { add(count, titled: title, to: &queue) }
+        return queue
+    }
+
+    private func add(_ count: Int, titled title: String, to queue: inout ForecastQueue) {
+        for number in 0..<count {
+            var update = ForecastSample.update("\(title)-\(number)")
+            update.plan.title = title
+            queue.observe(update, uptime: .zero)
         }
-        #expect(ForecastPolicy.queue(of: updates, except: []).map(\.key.name) == ["u2", "u1", "u0"])
-        let remaining = ForecastPolicy.queue(of: updates, except: ["uid2"])
-        #expect(remaining.map(\.key.name) == ["u1", "u0"])
-        #expect(remaining[0].history == ["u0", "u1", "u2"])
+    }
+
+    private func started(_ queue: inout ForecastQueue, at seconds: Int = 10) -> [ForecastQueue.Job] {
+        var jobs: [ForecastQueue.Job] = []
+        while let job = queue.start(uptime: .seconds(seconds)) { jobs.append(job) }
+        return jobs
+    }
+
+    @Test("An urgent update starts at once, however many fleets wait")
+    func startsUrgentUpdate() {
+        var queue = queue(["a": 500, "b": 500, "c": 500, "d": 500, "e": 500])
+        #expect(started(&queue, at: 1).count == 5, "each is still arriving")
+        #expect(started(&queue).prefix(6).map(\.key.name) == ["a-1", "b-1", "c-1", "d-1", "e-1", "a-2"])
+        add(1, titled: "urgent", to: &queue)
+        #expect(started(&queue).map(\.key.name) == ["urgent-0"])
+    }
+
+    @Test("An update has one job at a time, and another only if it was postponed or has asked again")
+    func repeatsOnlyWhenNeeded() {
+        var queue = queue(["a": 4])
+        let jobs = started(&queue)
+        add(2, titled: "a", to: &queue)
+        #expect(jobs.count == 4 && started(&queue).isEmpty)
+        for (job, ending) in zip(jobs, [ForecastQueue.Ending.rejected, .done, .done, .postponed]) {
+            queue.finish(job, ending, uptime: .zero)
+        }
+        add(1, titled: "a", to: &queue)
+        #expect(started(&queue).map(\.key.name) == ["a-1", "a-3"])
     }
 
     private func proposal(

@@ -115,6 +115,7 @@ struct ForecastServiceTests {
     private func withService(
         _ outcome: @escaping @Sendable (Int) -> RehearsalOutcome = { _ in .forecast(ForecastSample.forecast) },
         plugins: [any AdmissionPlugin] = [], waiting: [String] = [], content: ContentCheck = ContentCheck(),
+        site: @escaping @Sendable () async -> Void = {},
         _ body: (Fixture) async throws -> Void
     ) async throws {
         let lists = ListCounter()
@@ -131,7 +132,11 @@ struct ForecastServiceTests {
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: fixture.rehearser,
             images: { _, _ in throw EffectError(.ioError, "unreadable") },
-            embedded: { $0 }, checkContent: { _, _ in content }, workloads: { _ in SiteWorkloads() },
+            embedded: { $0 },
+            checkContent: { _, _ in
+                await site()
+                return content
+            }, workloads: { _ in SiteWorkloads() },
             time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await service.run() }
@@ -159,16 +164,32 @@ struct ForecastServiceTests {
         }
     }
 
-    @Test("Updates that wait together are listed once, and those that need no forecast any more are skipped")
+    @Test("Updates are listed once, and those that need no forecast any more are skipped")
     func listsOnceAndSkipsObsoleteUpdates() async throws {
-        try await withService(waiting: ["u0", "u1", "u2", "u3"]) { fixture in
+        try await withService(waiting: ["u0"]) { fixture in
             try await fixture.waitForRehearsals(1)
+            for name in ["u1", "u2"] { _ = try await fixture.client.create(ForecastSample.update(name), by: "test") }
             try await fixture.patch(["spec": ["aborted": true]], of: "u1")
             for _ in 0..<3 { await fixture.rehearser.open() }
-            try await fixture.update("u3") { $0.forecast != nil }
-            #expect(await fixture.rehearser.started.count == 3)
-            // The next list may have started by now.
-            #expect(fixture.lists.count.withLock { $0 } <= 2)
+            try await fixture.update("u2") { $0.forecast != nil }
+            #expect(await fixture.rehearser.started.count == 2)
+            #expect(fixture.lists.count.withLock { $0 } == 1)
+        }
+    }
+
+    @Test("A site that does not answer delays no other forecast")
+    func doesNotWaitForSite() async throws {
+        let isAsked = Signal()
+        let site: @Sendable () async -> Void = {
+            guard !isAsked.isSent else { return }
+            isAsked.send()
+            await Signal().wait()
+        }
+        try await withService(waiting: ["unresponsive"], site: site) { fixture in
+            await isAsked.wait()
+            _ = try await fixture.client.create(ForecastSample.update(), by: "test")
+            await fixture.rehearser.open()
+            try await fixture.update { ForecastSample.isForecast($0) }
         }
     }
 
