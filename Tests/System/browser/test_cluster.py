@@ -198,7 +198,7 @@ def test_replace_a_node_that_has_failed(console):
     at_site("cut_power", "host-2")
     at_site("switch_on", 3, NEXT_VERSION)
     open_cluster(console)
-    console.see("host-2", within="Node heartbeat", seconds=SOON)
+    console.see("host-2", within="Problems", seconds=SOON)
     assert console.status in ("Degraded", "Unhealthy", "Needs attention")
     console.inspect("lab-cluster-degraded")
 
