@@ -130,7 +130,7 @@ def crashing_pod(test: Scenario, page, worker: Host):
     page.see("The shell has ended")
 
     show_cause(page, "PodStatus", "keeps crashing")
-    page.see("exit code 3", within="Containers")
+    page.see("exited with code 3", within="Containers")
     page.see(f"{HOSTILE} a stale lock")
     page.inspect("pod-crashing")
     page.click("Log")
