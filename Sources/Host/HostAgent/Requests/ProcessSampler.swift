@@ -25,7 +25,8 @@ struct ProcessSampler: Sendable {
     let time: any TimeSource
 
     func measure() async throws -> HostProcesses {
-        let (start, before) = (time.uptime, try await samples())
+        let start = time.uptime
+        let before = try await samples()
         try await time.sleep(for: .seconds(1))
         let seconds = max((time.uptime - start) / .seconds(1), 1)
         var all: [HostProcesses.Usage] = []

@@ -6,7 +6,7 @@ public struct HostObservation: Sendable, Hashable {
     public var health = HealthReport()
     /// Whether the host has a datastore member; `nil` if that is unknown.
     public var hasDatastoreMember: Bool?
-    /// The member's state; `nil` if there is not a member, or it is unreachable.
+    /// The member's state; `nil` if there is none, or it is unreachable.
     public var datastore: DatastoreStatus?
     /// The API server on this host; `nil` if there is none.
     public var apiServer: APIServerAddress?

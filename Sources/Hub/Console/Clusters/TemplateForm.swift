@@ -6,7 +6,8 @@ import WebUI
 /// Saves a cluster as a template, as `corbel template create` does.
 enum TemplateForm {
     static func page(_ context: PageContext) async throws -> any Page {
-        let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
+        let form = context.form
+        let cluster = try await context.read(EdgeCluster.self)
         let subtitle = "It gets the cluster's profiles, pools, policies and labels, but not its hosts or its endpoint."
         let variables = cluster.variables.keys.sorted().map { Choice($0) }
         return BasicPage("Save as template", section: .fleet, breadcrumbs: [PageLink(to: cluster)], subtitle: subtitle)
@@ -26,7 +27,8 @@ enum TemplateForm {
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {
-        let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
+        let form = context.form
+        let cluster = try await context.read(EdgeCluster.self)
         var template = ClusterTemplate(name: try form.required("name"), like: cluster)
         template.summary = form.nonEmpty("description")
         for name in form.all("variables") { template.clusterSpec["variables", name] = cluster.variables[name] }

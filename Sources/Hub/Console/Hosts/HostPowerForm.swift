@@ -14,7 +14,8 @@ enum HostPowerForm {
     ]
 
     static func page(_ context: PageContext) async throws -> any Page {
-        let (frame, form) = (try await HostFrame(context), context.form)
+        let frame = try await HostFrame(context)
+        let form = context.form
         return frame.form("Power of \(frame.host.name)") {
             HTML.notice(
                 "Another host of the site sends the request to the BMC. A running member of a cluster has to be in "
@@ -30,7 +31,8 @@ enum HostPowerForm {
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {
-        let (host, form) = (try await context.read(EdgeHost.self), context.form)
+        let host = try await context.read(EdgeHost.self)
+        let form = context.form
         guard actions.contains(where: { $0.value == form["action"] }) else {
             throw FormError("Choose an action.", field: "action")
         }

@@ -28,7 +28,8 @@ enum RevertForm {
     }
 
     @HTMLBuilder private static func fields(_ revert: RevertRequest, _ form: FormState) -> HTML {
-        let (plan, needsUpdate) = (revert.plan, revert.summary.needsUpdate)
+        let plan = revert.plan
+        let needsUpdate = revert.summary.needsUpdate
         HTML.hidden("terms", revert.summary.terms)
         HTML.consequences(revert.summary.consequences) {
             if needsUpdate, let downtime = plan.plan.downtime {
@@ -42,7 +43,8 @@ enum RevertForm {
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {
-        let (revert, form) = (try await prepare(context), context.form)
+        let revert = try await prepare(context)
+        let form = context.form
         try revert.summary.require(terms: form["terms"])
         guard revert.plan.plan.downtime == nil || !revert.summary.needsUpdate || form.isChecked("downtime") else {
             throw UserFacingError("the revert causes downtime, which must be approved too")

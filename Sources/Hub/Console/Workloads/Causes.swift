@@ -7,7 +7,8 @@ enum Causes {
     /// Creates a table with one row for each fault: its object, Kubernetes' reason, and a link to the cause.
     static func table(of findings: [HealthStatus.Finding], in cluster: EdgeCluster) -> HTML {
         let rows = Fault.all(in: findings).map { fault -> [HTML] in
-            let (cause, object) = (fault.cause, fault.object)
+            let cause = fault.cause
+            let object = fault.object
             let kind = object.map { $0.kind == EdgeHost.groupKind ? "Host" : $0.kind.kind } ?? "Cluster"
             let namespace = object.map { $0.namespace.isEmpty ? "" : " in \($0.namespace)" } ?? ""
             return [

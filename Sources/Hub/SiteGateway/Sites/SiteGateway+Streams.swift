@@ -82,7 +82,8 @@ extension SiteGateway {
 
     /// Runs `body` until it returns, the user's credential has ended, or the user has lost the role at the site.
     private func whileAuthorized(at site: Site, _ body: @escaping @Sendable () async throws -> Void) async throws {
-        let (user, check) = (site.origin.user, check(of: site))
+        let user = site.origin.user
+        let check = check(of: site)
         let supervise: @Sendable () async throws -> Void = {
             repeat {
                 try await time.sleep(for: Self.accessCheckInterval)

@@ -125,7 +125,7 @@ private struct InstallRun: Sendable {
     private struct Target: Sendable {
         let token: RegistrationSecret
         let hasMAC: Bool
-        /// Whether the run restarts the machine through its BMC (baseboard management controller).
+        /// Whether the run restarts the machine through its BMC.
         let isRestarted: Bool
         /// Whether the hub knows another key under this name.
         let hasKey: Bool

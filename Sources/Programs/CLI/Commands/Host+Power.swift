@@ -5,7 +5,7 @@ import Effects
 extension Host {
     struct Power: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Switch a server on or off through its BMC (baseboard management controller).",
+            abstract: "Switch a server on or off through its BMC.",
             discussion: """
                 The EdgeHost needs `spec.bmc`. Another host of the site sends the Redfish request, so this also works \
                 for a server that hangs. `off` and `cycle` cut the power at once; `shutdown` asks the operating \

@@ -12,11 +12,13 @@ struct WindowStep: EditStep {
     let paths = ["spec.update"]
 
     func fields(for edit: ClusterEdit, _ context: PageContext) -> HTML {
-        let (form, policy) = (context.form, edit.cluster.updatePolicy)
+        let form = context.form
+        let policy = edit.cluster.updatePolicy
         let days = MaintenanceWindow.Day.allCases.map { Choice($0.rawValue) }
         let cards = (0...policy.windows.count).map { index -> HTML in
             let window = index < policy.windows.count ? policy.windows[index] : nil
-            let (name, path) = ("\(prefix)\(index).", "spec.update.windows[\(index)].")
+            let name = "\(prefix)\(index)."
+            let path = "spec.update.windows[\(index)]."
             return HTML.card(window == nil ? "New window" : "Window \(index + 1)") {
                 form.checkboxes(
                     name + "days", "Days", days, values: window?.days.map(\.rawValue) ?? [],
@@ -37,7 +39,8 @@ struct WindowStep: EditStep {
     }
 
     func apply(to edit: inout ClusterEdit, _ context: PageContext) throws {
-        let (form, stored) = (context.form, edit.cluster.updatePolicy.windows)
+        let form = context.form
+        let stored = edit.cluster.updatePolicy.windows
         let windows = try (0...stored.count).compactMap { index -> MaintenanceWindow? in
             let name = "\(prefix)\(index)."
             let days = MaintenanceWindow.Day.allCases.filter { form.all(name + "days").contains($0.rawValue) }
@@ -110,7 +113,9 @@ struct OwnValuesStep: EditStep {
                     $0.values = context.form.verbatim(prefix + layer.name).replacing("\r\n", with: "\n")
                 }
             }
-            if Set(overrides) != Set(reference.overrides) { edit.cluster.profiles[index].overrides = overrides }
+            // A revert can keep a layer that the profile no longer has, and that the form does not show.
+            let all = overrides + reference.overrides.filter { own in !layers.contains { $0.name == own.name } }
+            if Set(all) != Set(reference.overrides) { edit.cluster.profiles[index].overrides = all }
         }
     }
 }
