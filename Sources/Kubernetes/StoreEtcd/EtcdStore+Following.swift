@@ -57,15 +57,40 @@ extension EtcdStore {
 
     public func freshness(of prefix: StoreKey, since revision: StoreRevision?) async throws -> StoreFreshness {
         // A stream that has stalled looks like one without changes, so etcd has to confirm how far it should be.
-        let now = time.uptime
-        var reached = confirmed.withLock { $0 }
-        if reached.map({ now - $0.uptime > StoreFreshness.maximumLag }) ?? true {
-            reached = (try await currentRevision(), now)
-            confirmed.withLock { [reached] in $0 = reached }
-        }
+        let isFollowing = try await confirmStream()
         var freshness = broadcaster.freshness(of: try clamp(prefix), since: revision)
-        if let reached, freshness.revision < reached.revision { freshness.isUnchanged = false }
+        if !isFollowing { freshness.isUnchanged = false }
         return freshness
+    }
+
+    /// Returns whether the stream has passed a revision that etcd had at most `maximumLag` ago.
+    ///
+    /// One caller at a time asks etcd, well before the last confirmation ends. Until the stream has reached the new
+    /// one, the last one counts, so that a busy store does not lose its caches.
+    private func confirmStream() async throws -> Bool {
+        func state() -> (isFollowing: Bool, isDue: Bool) {
+            let now = time.uptime
+            let followed = broadcaster.revision
+            return confirmations.withLock { all in
+                all.removeAll { now - $0.uptime > StoreFreshness.maximumLag }
+                let isDue = all.last.map { now - $0.uptime > StoreFreshness.maximumLag / 4 } ?? true
+                return (all.contains { $0.revision <= followed }, isDue)
+            }
+        }
+        let known = state()
+        guard known.isDue, !known.isFollowing || !isConfirming.load(ordering: .relaxed) else {
+            return known.isFollowing
+        }
+        await confirmationAccess.enter()
+        defer { confirmationAccess.leave() }
+        if state().isDue {
+            isConfirming.store(true, ordering: .relaxed)
+            defer { isConfirming.store(false, ordering: .relaxed) }
+            let now = time.uptime
+            let revision = try await currentRevision()
+            confirmations.withLock { $0.append((revision, now)) }
+        }
+        return state().isFollowing
     }
 
     /// Follows one stream. Returns when the stream ends, and throws when it is found dead.

@@ -70,8 +70,10 @@ public final class EtcdStore: ResourceStore {
     let time: any TimeSource
     let broadcaster: WatchBroadcaster
     let loss = Mutex(StreamLoss())
-    /// A revision that etcd had reached at an uptime.
-    let confirmed = Mutex<(revision: StoreRevision, uptime: Duration)?>(nil)
+    /// Revisions that etcd had reached at an uptime, oldest first.
+    let confirmations = Mutex<[(revision: StoreRevision, uptime: Duration)]>([])
+    let confirmationAccess = AsyncSemaphore(width: 1)
+    let isConfirming = Atomic(false)
 
     private init(_ configuration: Configuration, _ client: EtcdClient, _ time: any TimeSource, at start: StoreRevision)
     {

@@ -72,6 +72,22 @@ struct EtcdStreamTests {
         #expect(try await !store.freshness(of: "/corbel/a", since: revision).isUnchanged)
     }
 
+    @Test("A stream that lags a little behind a busy etcd keeps the last confirmation, until that ends")
+    func toleratesShortLag() async throws {
+        let etcd = FakeEtcd(.stalled)
+        let clock = ManualClock()
+        let store = try await EtcdStore.connect(.init(endpoints: ["http://etcd"]), httpClient: etcd, time: clock)
+        clock.pass(.milliseconds(400))
+        let revision = try await store.freshness(of: "/corbel/a", since: nil).revision
+        var answers: [Bool] = []
+        for _ in 0..<3 {
+            _ = try await connect(to: etcd)
+            clock.pass(.milliseconds(200))
+            answers.append(try await store.freshness(of: "/corbel/a", since: revision).isUnchanged)
+        }
+        #expect(answers == [true, true, false])
+    }
+
     @Test(
         "A store stops permanently if etcd was restored from a snapshot, even if a proxy keeps the stream open",
         arguments: [true, false])
