@@ -52,15 +52,13 @@ public struct RegistrationHandler: RequestHandler {
     let sessions: HostSessions
     let authorizer: HostAuthorizer
     private let keys: HostKeyClaims
-    private let awaited: AwaitedHosts
     /// The digest of the hub's announcements of new keys; `nil` if it has made none.
     public var keyAnnouncements: String?
     /// The URL that all hosts should use for the hub; `nil` if each keeps its own.
     public var hostURL: String?
     /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
     private let tokenAccess = AsyncSemaphore(width: 1)
-    /// Limits concurrent searches through all namespaces. Each costs a read for every namespace, and any client
-    /// may cause one.
+    /// Limits concurrent searches for a host, since any client may cause one.
     private let searchAccess = AsyncSemaphore(width: 4)
 
     /// - Parameters:
@@ -81,7 +79,6 @@ public struct RegistrationHandler: RequestHandler {
         self.sessions = sessions
         self.authorizer = authorizer
         self.keys = keys
-        awaited = AwaitedHosts(client: client)
     }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
@@ -271,8 +268,8 @@ public struct RegistrationHandler: RequestHandler {
     /// counts, so that nobody diverts new hosts to another project.
     private func token(withSecret text: String) async throws -> RegistrationToken? {
         guard let secret = RegistrationSecret(text) else { return nil }
-        let tokens = try await client.list(RegistrationToken.self).filter {
-            $0.name == secret.id && secret.matches(secretDigest: $0.secretDigest ?? "")
+        let tokens = try await client.list(RegistrationToken.self, named: secret.id).filter {
+            secret.matches(secretDigest: $0.secretDigest ?? "")
         }
         return tokens.min { ($0.creationTimestamp?.rfc3339 ?? "") < ($1.creationTimestamp?.rfc3339 ?? "") }
     }
@@ -282,12 +279,7 @@ public struct RegistrationHandler: RequestHandler {
     private func host(registeredAs name: String, with request: SigningRequest) async throws -> EdgeHost? {
         await searchAccess.enter()
         defer { searchAccess.leave() }
-        var known: [EdgeHost] = []
-        // Search by namespace: there are far fewer namespaces than hosts.
-        for namespace in try await client.list(Namespace.self) {
-            let host = try await client.find(EdgeHost.self, namespace: namespace.name, name: name)
-            if let host, host.isRegistered(with: request) { known.append(host) }
-        }
+        let known = try await client.list(EdgeHost.self, named: name).filter { $0.isRegistered(with: request) }
         return known.count == 1 ? known.first : nil
     }
 
@@ -333,7 +325,9 @@ public struct RegistrationHandler: RequestHandler {
         try checkUses(of: token)
         try await keys.requireUnclaimed(request.publicKeyDigest, for: host)
         // Without the token's word for the key, an approval needs the pairing code.
-        let vouches = token.isLimited ? true : try await !awaited.contains(host.key)
+        let vouches =
+            token.isLimited
+            ? true : try await client.list(EdgeCluster.self, namespace: host.namespace, with: .host, host.name).isEmpty
         host.isApproved = vouches && token.approves
         host.signingRequestDigest = vouches ? request.publicKeyDigest : nil
         host.labels = token.hostLabels.merging(labels) { ofToken, _ in ofToken }

@@ -48,8 +48,10 @@ public final class APIServer: Sendable {
     /// Serves the read-only kinds, whose objects are not in the store; `nil` if this is the server for those kinds.
     private let builtInObjectServer: APIServer?
 
+    /// - Parameter index: An index of the same store, which several servers may share.
     public init(
-        _ configuration: Configuration, store: any ResourceStore, clock: any TimeSource, random: any RandomSource
+        _ configuration: Configuration, store: any ResourceStore, index: ObjectIndex? = nil, clock: any TimeSource,
+        random: any RandomSource
     ) {
         self.configuration = configuration
         service = ResourceService(
@@ -58,7 +60,7 @@ public final class APIServer: Sendable {
                 ConfigurationAdmission(), NamespaceAdmission(),
                 SigningRequestAdmission(authorizer: configuration.authorizer),
             ]
-                + configuration.plugins, clock: clock, random: random)
+                + configuration.plugins, clock: clock, random: random, index: index)
         discovery = Discovery(registry: configuration.registry)
         openAPI = OpenAPIDocuments(
             registry: configuration.registry, acceptsYAML: configuration.readYAML != nil)

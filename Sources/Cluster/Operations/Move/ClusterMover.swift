@@ -203,7 +203,7 @@ public struct ClusterMover: Sendable {
         var named = all
         named.fieldSelector = "spec.clusterName=\(key.name)"
         let lists = [
-            (ClusterProfile.groupKind, all), (Pack.groupKind, all), (ClusterRestore.groupKind, all),
+            (ClusterProfile.groupKind, all), (Pack.groupKind, all), (ClusterRestore.groupKind, named),
             (ClusterRevision.groupKind, labelled), (ClusterUpdate.groupKind, labelled), (EtcdSnapshot.groupKind, named),
         ]
         for (kind, options) in lists {

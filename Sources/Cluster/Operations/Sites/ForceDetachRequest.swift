@@ -23,14 +23,12 @@ public struct ForceDetachRequest: Sendable {
     /// - Throws: `UserFacingError` if there is no site, if it may still be running, or if it would lose virtual
     ///   machines without the user's consent.
     public func send(to cluster: ObjectKey, with client: any ResourceClient) async throws -> EdgeCluster {
-        let hosts = try await client.list(EdgeHost.self, namespace: cluster.namespace)
-        return EdgeCluster(try await client.amend(cluster) { try patch(EdgeCluster($0), hosts: hosts) })
+        let claimed = try await client.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+        return EdgeCluster(try await client.amend(cluster) { try patch(EdgeCluster($0), claimed: claimed) })
     }
 
     /// Returns the merge patch that requests the detachment.
-    ///
-    /// - Parameter hosts: The hosts in the cluster's namespace.
-    private func patch(_ cluster: EdgeCluster, hosts: [EdgeHost]) throws -> JSONValue {
+    private func patch(_ cluster: EdgeCluster, claimed: [EdgeHost]) throws -> JSONValue {
         // A restored cluster may have pivoted after the backup.
         guard cluster.isAtSite || cluster.isRestored else {
             throw UserFacingError(
@@ -43,7 +41,6 @@ public struct ForceDetachRequest: Sendable {
                 "detaching the site of \(cluster.name) deletes its virtual machines with their disks",
                 hint: "copy the disks that you need at the provider, then pass --delete-machines")
         }
-        let claimed = hosts.filter { $0.consumerCluster == cluster.name }
         let reachable = claimed.filter { $0.isTrue(.reachable) }
         guard isForced || reachable.isEmpty else {
             throw UserFacingError(

@@ -12,12 +12,15 @@ extension RestorePlan {
         _ options: RestoreOptions, for cluster: EdgeCluster, with client: any ResourceClient, now: Timestamp
     ) async throws -> RestorePlan {
         let namespace = cluster.namespace
-        var ofCluster = ListOptions(namespace: namespace)
-        ofCluster.fieldSelector = "spec.clusterName=\(cluster.name)"
+        var hosts = try await client.list(EdgeHost.self, namespace: namespace, with: .cluster, cluster.name)
+        let named = cluster.listedHostKeys.map(\.name) + options.lostHosts + options.replacements.values
+        let others = Set(named).subtracting(hosts.map(\.name)).sorted()
+        hosts += try await client.find(EdgeHost.self, namespace: namespace, names: others)
         let plan = try RestorePlan(
-            options, for: cluster, hosts: try await client.list(EdgeHost.self, namespace: namespace),
-            snapshots: try await client.list(EtcdSnapshot.groupKind, ofCluster).items.map { EtcdSnapshot($0) },
-            restores: try await client.list(ClusterRestore.self, namespace: namespace), now: now)
+            options, for: cluster, hosts: hosts,
+            snapshots: try await client.list(EtcdSnapshot.self, namespace: namespace, ofCluster: cluster.name),
+            restores: try await client.list(ClusterRestore.self, namespace: namespace, ofCluster: cluster.name),
+            now: now)
         var revision: ClusterRevision?
         if let name = plan.snapshot.clusterRevision {
             revision = try await client.find(ClusterRevision.self, namespace: namespace, name: name)

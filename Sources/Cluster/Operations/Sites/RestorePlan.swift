@@ -24,7 +24,7 @@ public struct RestorePlan: Sendable {
     let now: Timestamp
 
     /// - Parameters:
-    ///   - hosts: The EdgeHosts of the cluster's namespace.
+    ///   - hosts: EdgeHosts that include those of the cluster, and those that the options name.
     ///   - snapshots: Snapshots that include those of the cluster.
     ///   - restores: Restores that include those of the cluster.
     /// - Throws: `UserFacingError` if the options name unknown hosts or snapshots, leave out a host that is

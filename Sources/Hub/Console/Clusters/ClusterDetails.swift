@@ -82,8 +82,8 @@ extension ClusterDetails {
         let updateNames = Set(cluster.openUpdates + [cluster.desiredUpdateKey?.name].compactMap(\.self))
         updates = try await context.find(ClusterUpdate.self, in: project, names: updateNames.sorted())
         guard !cluster.isDeleting else { return }
-        restores = try await context.list(ClusterRestore.self, in: project)
-            .filter { $0.clusterName == cluster.name && !$0.isFinal }
+        restores = try await context.list(ClusterRestore.self, in: project, fields: "spec.clusterName=\(cluster.name)")
+            .filter { !$0.isFinal }
         mayEdit = await context.may("patch", EdgeCluster.self, in: project, name: cluster.name)
         mayRevert = await context.may("patch", ClusterUpdate.self, in: project) && mayEdit
         mayDelete = await context.may("delete", EdgeCluster.self, in: project, name: cluster.name)

@@ -43,8 +43,11 @@ enum RestoreForm {
         }
     }
 
+    /// Returns the cluster's hosts, and the free ones that could replace them.
     private static func hosts(of cluster: EdgeCluster, _ context: PageContext) async throws -> [EdgeHost] {
-        try await context.client.list(EdgeHost.self, namespace: cluster.namespace)
+        let own = try await context.client.list(
+            EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+        return try await own + context.client.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, "")
     }
 
     private static func lost(among hosts: [EdgeHost], of cluster: EdgeCluster) -> [String] {

@@ -11,13 +11,11 @@ struct HostKeyAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
         let host = EdgeHost(request.object)
-        // Hosts register by the thousand, and the check reads all hosts of the project.
         guard !request.isFromHub, request.subresource.isEmpty, let code = Self.approvedCode(of: host),
             code != request.old.flatMap({ Self.approvedCode(of: EdgeHost($0)) })
         else { return request.object }
-        let other = try await client.list(EdgeHost.self, namespace: host.namespace).first {
-            $0.name != host.name && Self.isBound($0, to: code)
-        }
+        let other = try await client.list(EdgeHost.self, namespace: host.namespace, with: .pairingCode, code.digits)
+            .first { $0.name != host.name && ($0.isApproved || $0.isRevoked) }
         guard let other else { return request.object }
         let detail =
             other.isRevoked
@@ -28,10 +26,5 @@ struct HostKeyAdmission: AdmissionPlugin {
 
     private static func approvedCode(of host: EdgeHost) -> PairingCode? {
         host.isApproved ? host.signingRequestDigest.map { PairingCode(ofKey: $0) } : nil
-    }
-
-    private static func isBound(_ host: EdgeHost, to code: PairingCode) -> Bool {
-        let keys = [host.signingRequestDigest, host.publicKeyDigest].compactMap(\.self)
-        return (host.isApproved || host.isRevoked) && keys.contains(where: code.matches)
     }
 }

@@ -105,9 +105,7 @@ struct LastCopyAdmission: AdmissionPlugin {
     }
 
     private func snapshots(of cluster: String, in namespace: String) async throws -> [EtcdSnapshot] {
-        var options = ListOptions(namespace: namespace)
-        options.fieldSelector = "spec.clusterName=\(cluster)"
-        let all = try await client.list(EtcdSnapshot.groupKind, options).items.map { EtcdSnapshot($0) }
+        let all = try await client.list(EtcdSnapshot.self, namespace: namespace, ofCluster: cluster)
         return all.filter { !$0.isDeleting }.newestFirst(of: cluster)
     }
 

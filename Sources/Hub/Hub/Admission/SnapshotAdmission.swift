@@ -32,7 +32,8 @@ struct SnapshotAdmission: AdmissionPlugin {
     }
 
     func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
-        let restores = try await client.list(ClusterRestore.self, namespace: object.namespace)
+        let cluster = EtcdSnapshot(object).clusterName
+        let restores = try await client.list(ClusterRestore.self, namespace: object.namespace, ofCluster: cluster)
         guard let restore = restores.first(where: { $0.snapshotName == object.name && !$0.isFinal }) else { return }
         throw StatusError.conflict(
             EtcdSnapshot.definition.groupResource, object.name,

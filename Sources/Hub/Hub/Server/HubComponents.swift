@@ -22,6 +22,7 @@ import YAML
 struct HubComponents: Sendable {
     let environment: HubEnvironment
     let store: any ResourceStore
+    let index: ObjectIndex
     let keys: ServingKeys
     let access: AccessControl
     let handshakes: HandshakeQueue
@@ -56,7 +57,8 @@ struct HubComponents: Sendable {
         self.store = store
         runtime = ComponentRuntime(time: time, logger: environment.logger)
         keys = try await ServingKeys(in: environment.directory, store: store)
-        access = try environment.accessControl(for: store, keys)
+        index = ObjectIndex(store: store, time: time)
+        access = try environment.accessControl(for: store, index, keys)
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
         let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
         replica = HubReplica(base, clients: peerClients, in: environment)
@@ -72,7 +74,7 @@ struct HubComponents: Sendable {
         let plugins = HubAdmission.plugins(access, store, registry, keys, hostBudget, in: environment)
         // Last, since it takes longest.
         let plans = PlanAdmission(registry: registry, authorizer: access.authorizer, time: time)
-        server = environment.apiServer(for: store, access, plugins + [plans])
+        server = environment.apiServer(for: store, index, access, plugins + [plans])
         client = server.client(as: HubServer.systemUser)
         timeline = TimelineWriter(client: client, time: time, logger: environment.logger)
         traffic = TrafficRecorder(timeline: timeline)
@@ -124,10 +126,13 @@ extension QuotaStorage {
 }
 
 extension HubEnvironment {
-    fileprivate func accessControl(for store: any ResourceStore, _ keys: ServingKeys) throws -> AccessControl {
+    fileprivate func accessControl(
+        for store: any ResourceStore, _ index: ObjectIndex, _ keys: ServingKeys
+    ) throws -> AccessControl {
         AccessControl(
             store: store,
-            reader: HubServer.client(of: store, time: time, random: random, version: configuration.version),
+            reader: HubServer.client(
+                of: store, index: index, time: time, random: random, version: configuration.version),
             tokens: AccessTokenVerifier(try keys.tokenSigner.verifier),
             certificates: ClientCertificates(cas: keys.cas.map(\.info), hostCAs: [keys.hostCA.info]),
             provider: provider,
@@ -147,13 +152,13 @@ extension HubEnvironment {
     }
 
     fileprivate func apiServer(
-        for store: any ResourceStore, _ access: AccessControl, _ plugins: [any AdmissionPlugin]
+        for store: any ResourceStore, _ index: ObjectIndex, _ access: AccessControl, _ plugins: [any AdmissionPlugin]
     ) -> APIServer {
         let settings = APIServer.Configuration(
             registry: .hub, authorizer: access.authorizer, plugins: plugins, version: configuration.version,
             tokenReviewer: { try await access.authenticator.unscopedUser(ofToken: $0) },
             readYAML: { try JSONValue(yaml: $0) })
-        return APIServer(settings, store: store, clock: time, random: random)
+        return APIServer(settings, store: store, index: index, clock: time, random: random)
     }
 
     fileprivate func openAudit() async throws -> AuditLog {

@@ -41,12 +41,14 @@ public struct FieldSelector: Sendable, Hashable {
     }
 
     public func matches(_ object: Unstructured) -> Bool {
-        requirements.allSatisfy { (Self.text(of: object, at: $0.path) == $0.value) == $0.isEqual }
+        requirements.allSatisfy { Self.values(of: object, at: $0.path).contains($0.value) == $0.isEqual }
     }
 
-    private static func text(of object: Unstructured, at path: [String]) -> String {
-        if path == ["source"], object.hasKind(Event.groupKind) { return Event(object).reporter }
-        return object.json[path: path].selectableText
+    /// Returns the texts that a selector compares for a supported field: one, unless it is a `ComputedField`.
+    public static func values(of object: Unstructured, at path: [String]) -> [String] {
+        if path == ["source"], object.hasKind(Event.groupKind) { return [Event(object).reporter] }
+        if path.count == 1, let field = ComputedField(rawValue: path[0]) { return field.values(in: object) }
+        return [object.json[path: path].selectableText]
     }
 
     /// Returns the value that the field at `path` must have, if the selector requires one. If the name is known, a
@@ -108,6 +110,7 @@ extension ResourceDefinition {
     fileprivate var supportedFieldLabels: [[String]] {
         let common = isNamespaced ? [["metadata", "name"], ["metadata", "namespace"]] : [["metadata", "name"]]
         return common + selectableFields
+            + ComputedField.allCases.filter { $0.kinds.contains(groupKind) }.map { [$0.rawValue] }
     }
 }
 

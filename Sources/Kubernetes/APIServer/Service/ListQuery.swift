@@ -32,20 +32,42 @@ struct ListQuery: Sendable {
 
     var selectsEverything: Bool { labels == .everything && fields == .everything }
 
-    /// The kinds whose names start with that of their cluster, and of which a fleet has the most.
-    private static let namedAfterCluster = [ClusterRevision.groupKind, ClusterUpdate.groupKind]
+    /// What follows the cluster's name in the names of those kinds of which a fleet has the most.
+    private static let separators = [
+        ClusterRevision.groupKind: "-", ClusterUpdate.groupKind: "-", EtcdSnapshot.groupKind: ".",
+    ]
 
-    /// The prefix of all keys that can match: the whole key if the query selects an object by name, and the start of
-    /// the name if it selects the revisions or updates of one cluster.
+    /// The name of the only object that can match.
+    var exactName: String? {
+        definition.isNamespaced != namespace.isEmpty ? fields.exactValue(of: ["metadata", "name"]) : nil
+    }
+
+    /// The start of all names that can match, if the query selects the objects of one cluster.
+    private var namePrefix: String? {
+        guard !namespace.isEmpty, let separator = Self.separators[definition.groupKind] else { return nil }
+        let label = separator == "-" ? exactValue(ofLabel: WellKnown.clusterName) : nil
+        return (fields.exactValue(of: ["spec", "clusterName"]) ?? label).map { $0 + separator }
+    }
+
+    /// The prefix of all keys that can match.
     var prefix: StoreKey {
-        let prefix = StoreKeys.prefix(of: definition, namespace: namespace)
-        guard definition.isNamespaced != namespace.isEmpty else { return prefix }
-        if let name = fields.exactValue(of: ["metadata", "name"]) { return StoreKey(prefix.text + name) }
-        let cluster = labels.requirements.first {
-            $0.key == WellKnown.clusterName && $0.operator == .in && $0.values.count == 1
+        StoreKey(StoreKeys.prefix(of: definition, namespace: namespace).text + (exactName ?? namePrefix ?? ""))
+    }
+
+    /// A requirement by which ``ObjectIndex`` finds the objects; `nil` if there is none, or if ``prefix`` does that.
+    var indexedTerm: (attribute: ObjectIndex.Attribute, value: String)? {
+        guard exactName == nil, namePrefix == nil, exactRevision == nil, continuation == nil else { return nil }
+        for attribute in ObjectIndex.attributes {
+            switch attribute {
+            case .label(let key): if let value = exactValue(ofLabel: key) { return (attribute, value) }
+            case .field(let path): if let value = fields.exactValue(of: path) { return (attribute, value) }
+            }
         }
-        guard let cluster, Self.namedAfterCluster.contains(definition.groupKind) else { return prefix }
-        return StoreKey(prefix.text + cluster.values[0] + "-")
+        return nil
+    }
+
+    private func exactValue(ofLabel key: String) -> String? {
+        labels.requirements.first { $0.key == key && $0.operator == .in && $0.values.count == 1 }?.values[0]
     }
 
     func selects(_ object: Unstructured) -> Bool { labels.matches(object.labels) && fields.matches(object) }

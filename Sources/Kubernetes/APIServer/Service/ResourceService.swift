@@ -16,12 +16,14 @@ final class ResourceService: Sendable {
     let random: any RandomSource
     let shared: SharedEvents
     let namespaces: ActiveNamespaces
+    let index: ObjectIndex?
 
     init(
         store: any ResourceStore, registry: ResourceRegistry, plugins: [any AdmissionPlugin], clock: any TimeSource,
         random: any RandomSource, shared: SharedEvents = SharedEvents(),
-        namespaces: ActiveNamespaces = ActiveNamespaces()
+        namespaces: ActiveNamespaces = ActiveNamespaces(), index: ObjectIndex? = nil
     ) {
+        self.index = index
         self.store = store
         self.registry = registry
         self.plugins = plugins

@@ -18,6 +18,7 @@ struct SelectedEntries: Sendable {
     private static let filteredBatchSize = 500
 
     private let store: any ResourceStore
+    private let index: ObjectIndex?
     private let prefix: StoreKey
     private let query: ListQuery
     private let visibility: Visibility
@@ -32,6 +33,7 @@ struct SelectedEntries: Sendable {
     init(_ query: ListQuery, _ visibility: Visibility, in service: ResourceService) async throws {
         try query.validateForList()
         store = service.store
+        index = service.index
         prefix = query.prefix
         self.query = query
         self.visibility = visibility
@@ -58,13 +60,7 @@ struct SelectedEntries: Sendable {
 
     /// Returns the next elements. There may be none, although more follow.
     mutating func next(atMost limit: Int = .max) async throws -> [Element] {
-        let size = showsEverything ? min(limit, Self.batchSize) : Self.filteredBatchSize
-        let page: StorePage
-        do {
-            page = try await store.list(prefix, at: revision, limit: size, after: position)
-        } catch let error as StatusError where error.reason == .expired {
-            throw query.continuation?.expired ?? error
-        }
+        let page = try await nextPage(atMost: limit)
         revision = page.revision
         remaining = page.remaining
         position = page.entries.last?.key ?? position
@@ -78,6 +74,20 @@ struct SelectedEntries: Sendable {
             }
         }
         return selected
+    }
+
+    private func nextPage(atMost limit: Int) async throws -> StorePage {
+        if position == nil, let page = try await index?.page(for: query) { return page }
+        let size = showsEverything ? min(limit, Self.batchSize) : Self.filteredBatchSize
+        do {
+            // A key sorts before the longer ones that start with it.
+            var page = try await store.list(
+                prefix, at: revision, limit: query.exactName == nil ? size : 1, after: position)
+            if query.exactName != nil { page.remaining = 0 }
+            return page
+        } catch let error as StatusError where error.reason == .expired {
+            throw query.continuation?.expired ?? error
+        }
     }
 
     /// Whether the label selector selects an entry. Most selectors leave out nearly all objects, and the labels can be
