@@ -33,19 +33,20 @@ public struct ChangedClusters: Sendable {
         let objects = manifests.map(\.object)
         let namespaces = Self.namespaces(ofInputsAmong: objects)
         let written = Set(objects.map(\.key))
-        revisions =
-            try await Self.ifPermitted { [client] in
-                var revisions: [ObjectKey: String] = [:]
-                for namespace in namespaces.sorted() {
-                    for cluster in try await client.list(EdgeCluster.self, namespace: namespace)
-                    where cluster.currentRevision != nil && !cluster.isPaused && cluster.hubMayAct
-                        && !written.contains(cluster.key)
-                    {
-                        revisions[cluster.key] = cluster.latestRevision
-                    }
-                }
-                return revisions
-            } ?? [:]
+        let inputs = objects.filter { Self.inputKinds.contains($0.groupKind) }
+        let clusters = try await Self.ifPermitted { [client] () -> [EdgeCluster] in
+            if let affected = try await AffectedClusters.of(inputs, client) { return affected }
+            var all: [EdgeCluster] = []
+            for namespace in namespaces { all += try await client.list(EdgeCluster.self, namespace: namespace) }
+            return all
+        }
+        var revisions: [ObjectKey: String] = [:]
+        for cluster in clusters ?? []
+        where cluster.currentRevision != nil && !cluster.isPaused && cluster.hubMayAct && !written.contains(cluster.key)
+        {
+            revisions[cluster.key] = cluster.latestRevision
+        }
+        self.revisions = revisions
     }
 
     /// Returns the namespaces in which `objects` may cause new revisions.
@@ -56,9 +57,8 @@ public struct ChangedClusters: Sendable {
     /// Returns the clusters that get a new revision. Calls `report` for each cluster whose spec does not resolve.
     public func changes(report: @Sendable (String) -> Void) async throws -> [Change] {
         guard !revisions.isEmpty else { return [] }
-        let namespaces = Set(revisions.keys.map(\.namespace))
         return try await Self.ifPermitted {
-            let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: namespaces, applied: [])
+            let snapshot = try await snapshot()
             let clusters = snapshot.clusters.filter { revisions[$0.key] != nil }
             let updates = try await snapshot.updates(of: clusters)
             var changes: [Change] = []
@@ -68,6 +68,18 @@ public struct ChangedClusters: Sendable {
             }
             return changes
         } ?? []
+    }
+
+    private func snapshot() async throws -> PlanSnapshot {
+        guard revisions.count <= AffectedClusters.limit else {
+            let namespaces = Set(revisions.keys.map(\.namespace))
+            return try await PlanSnapshot(client, planning: planning, namespaces: namespaces, applied: [])
+        }
+        var originals: [EdgeCluster] = []
+        for key in revisions.keys {
+            originals += try await client.find(EdgeCluster.self, namespace: key.namespace, names: [key.name])
+        }
+        return try await PlanSnapshot(client, planning: planning, originals: originals, applied: [])
     }
 
     private func change(for input: PlanInput, report: (String) -> Void) async throws -> Change? {

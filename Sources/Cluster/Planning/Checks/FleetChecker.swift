@@ -83,7 +83,8 @@ public struct FleetChecker: Sendable {
         ofCluster name: String, in namespace: String, hosts: [EdgeHost], _ planning: any PlanningService,
         _ images: ImageCatalog
     ) async throws -> CheckGroup {
-        let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: [namespace], applied: [])
+        let originals = try await client.find(EdgeCluster.self, namespace: namespace, names: [name])
+        let snapshot = try await PlanSnapshot(client, planning: planning, originals: originals, applied: [])
         guard let cluster = snapshot.clusters.first(where: { $0.name == name }) else {
             throw UserFacingError.noCluster(name, in: namespace)
         }

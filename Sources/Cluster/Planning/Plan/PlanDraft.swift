@@ -42,7 +42,16 @@ public struct PlanDraft: Sendable {
         }
         keepsLayers = false
         let namespaces = Set(applied.map(\.object.namespace)).subtracting([""]).union([applier.namespace])
-        snapshot = try await PlanSnapshot(applier.client, planning: planning, namespaces: namespaces, applied: applied)
+        let client = applier.client
+        let requested = namespaces.compactMap { namespace in
+            cluster.map { Unstructured(EdgeCluster(namespace: namespace, name: $0)) }
+        }
+        let objects = applied.map(\.object) + requested
+        if !objects.isEmpty, let originals = try await AffectedClusters.of(objects, client) {
+            snapshot = try await PlanSnapshot(client, planning: planning, originals: originals, applied: applied)
+        } else {
+            snapshot = try await PlanSnapshot(client, planning: planning, namespaces: namespaces, applied: applied)
+        }
         report = PlanReport(objects: applied, clusters: [])
         guard let cluster else {
             try await planAffectedClusters(now: now)
@@ -85,7 +94,7 @@ public struct PlanDraft: Sendable {
         manifests = []
         let applied = try await edit.dryRun(with: client)
         snapshot = try await PlanSnapshot(
-            client, planning: planning, cluster: edit.cluster, original: edit.original, applied: applied)
+            client, planning: planning, originals: [edit.original].compactMap(\.self), applied: applied)
         report = PlanReport(objects: applied, clusters: [])
         for cluster in snapshot.clusters { try await plan(cluster, now: now) }
     }
@@ -94,7 +103,7 @@ public struct PlanDraft: Sendable {
     ///
     /// - Parameter original: The stored cluster; `nil` for a new one.
     public init(
-        of cluster: EdgeCluster, original: EdgeCluster?, writing object: Unstructured, client: any ResourceClient,
+        original: EdgeCluster?, writing object: Unstructured, client: any ResourceClient,
         planning: any PlanningService, images: ImageCatalog, now: Timestamp
     ) async throws {
         self.images = images
@@ -102,7 +111,7 @@ public struct PlanDraft: Sendable {
         let definition = object.hasKind(EdgeCluster.groupKind) ? EdgeCluster.definition : ClusterProfile.definition
         let applied = [AppliedObject(action: .configured, object: object, resource: definition.groupResource)]
         snapshot = try await PlanSnapshot(
-            client, planning: planning, cluster: cluster, original: original, applied: applied)
+            client, planning: planning, originals: [original].compactMap(\.self), applied: applied)
         report = PlanReport(objects: applied, clusters: [])
         try await planAffectedClusters(now: now)
     }
@@ -228,8 +237,6 @@ public struct PlanDraft: Sendable {
         for project in Set(inputs.map(\.cluster.namespace)) {
             completed[project] = try await client.completedUpdates(in: project)
         }
-        let durations = FleetDurations.shared(
-            inputs.map { $0.durations.borrowing(for: $0.cluster, from: completed[$0.cluster.namespace] ?? []) })
         var notes: [String] = []
         for (index, plan) in report.clusters.enumerated() where plan.plan.hasChanges {
             let input = inputs[index]
@@ -239,7 +246,9 @@ public struct PlanDraft: Sendable {
             }
             var change = ProposedChange(
                 cluster: input.cluster, from: current, to: plan.revision, plan: plan.plan,
-                revisions: input.ownRevisions, durations: durations[index])
+                revisions: input.ownRevisions,
+                durations: input.durations.borrowing(for: input.cluster, from: completed[input.cluster.namespace] ?? [])
+            )
             change.site = plan.site
             change.findPrecedents(in: input.ownUpdates)
             switch forecast(change) {

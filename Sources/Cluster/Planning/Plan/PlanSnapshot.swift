@@ -33,28 +33,32 @@ struct PlanSnapshot: Sendable {
         overlay(applied)
     }
 
-    /// Reads only the Secrets and hosts that one cluster names, because a project may have thousands of each.
+    /// Reads only some clusters, and the Secrets and hosts that they name, because a project may have thousands of each.
     ///
-    /// - Parameter original: The live cluster, if there is one.
+    /// - Parameter originals: The live ones among the clusters. The others are among the applied objects.
     init(
-        _ client: any ResourceClient, planning: any PlanningService, cluster: EdgeCluster, original: EdgeCluster?,
-        applied: [AppliedObject]
+        _ client: any ResourceClient, planning: any PlanningService, originals: [EdgeCluster], applied: [AppliedObject]
     ) async throws {
         self.client = client
         self.planning = planning
-        let namespace = cluster.namespace
-        var found = original.map { [Unstructured($0)] } ?? []
-        for kind in [ClusterProfile.groupKind, Pack.groupKind, PackRegistry.groupKind] {
-            found += try await client.list(kind, ListOptions(namespace: namespace)).items
+        for object in applied.compactMap(\.before) + originals.map({ Unstructured($0) }) { live[object.key] = object }
+        overlay(applied)
+        for (namespace, clusters) in Dictionary(grouping: list(EdgeCluster.self, in: nil), by: \.namespace) {
+            let kinds = [ClusterProfile.groupKind, Pack.groupKind, PackRegistry.groupKind]
+            var found = try await client.objects(of: kinds, ListOptions(namespace: namespace))
+            let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap {
+                PackRegistry($0).secretName
+            }
+            let names = Set(clusters.flatMap { $0.members + $0.listedHostKeys.map(\.name) }).sorted()
+            let hosts = try await client.find(EdgeHost.self, namespace: namespace, names: names).map {
+                Unstructured($0)
+            }
+            let users =
+                hosts + list(EdgeHost.self, in: namespace).map { Unstructured($0) } + clusters.map { Unstructured($0) }
+            let secrets = Set(users.flatMap(ComputedField.secret.values) + credentials).sorted()
+            found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
+            for object in found + hosts { live[object.key] = object }
         }
-        let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap { PackRegistry($0).secretName }
-        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
-        let hosts = try await client.find(EdgeHost.self, namespace: namespace, names: names)
-        let inputs = cluster.referencedSecretNames + credentials + hosts.compactMap { $0.site.secretName }
-        let secrets = cluster.copiedSecretNames.union(inputs + [ObjectName.origin(cluster.name)]).sorted()
-        found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
-        found += hosts.map { Unstructured($0) }
-        for object in found { live[object.key] = object }
         overlay(applied)
     }
 
@@ -110,10 +114,10 @@ struct PlanSnapshot: Sendable {
 
     /// Returns the updates of `clusters`, by cluster.
     func updates(of clusters: [EdgeCluster]) async throws -> [ObjectKey: [ClusterUpdate]] {
-        let only = clusters.count == 1 ? clusters[0].name : nil
         var updates: [ClusterUpdate] = []
-        for namespace in Set(clusters.map(\.namespace)).sorted() {
-            updates += try await client.updates(ofCluster: only, in: namespace)
+        for (namespace, own) in Dictionary(grouping: clusters, by: \.namespace) {
+            let names: [String?] = own.count > AffectedClusters.limit ? [nil] : own.map(\.name)
+            for name in names { updates += try await client.updates(ofCluster: name, in: namespace) }
         }
         return Dictionary(grouping: updates) { EdgeCluster.key(namespace: $0.namespace, name: $0.clusterName) }
     }

@@ -36,7 +36,7 @@ public struct RevertRequest: Sendable {
         guard let live = try await client.find(EdgeCluster.self, namespace: namespace, name: found.clusterName),
             !live.isDeleting
         else { throw UserFacingError("cluster \(found.clusterName) no longer exists") }
-        let snapshot = try await PlanSnapshot(client, planning: planning, cluster: live, original: live, applied: [])
+        let snapshot = try await PlanSnapshot(client, planning: planning, originals: [live], applied: [])
         let stored = try await selection.ofCluster(live.name)
         let update = try Self.updateToRevert(among: found.name == name ? [found] : stored, of: live)
         let previous = Self.revision(before: update, among: stored)

@@ -104,10 +104,9 @@ final class PlanAdmission: AdmissionPlugin {
         guard hasRoom else { return Self.unchecked(request, "the hub is busy with other plans") }
         defer { running.withLock { all in _ = all.firstIndex(of: project).map { all.remove(at: $0) } } }
 
-        func plan(_ cluster: EdgeCluster, from old: EdgeCluster?, writing object: Unstructured) async throws -> Verdict
-        {
+        func plan(from old: EdgeCluster?, writing object: Unstructured) async throws -> Verdict {
             let draft = try await PlanDraft(
-                of: cluster, original: old, writing: object, client: resolver.client, planning: resolver,
+                original: old, writing: object, client: resolver.client, planning: resolver,
                 images: ImageCatalog(registry: registry), now: request.now)
             return Verdict(of: draft.report)
         }
@@ -115,14 +114,14 @@ final class PlanAdmission: AdmissionPlugin {
             guard request.object.hasKind(EdgeCluster.groupKind) else {
                 var all = Verdict()
                 for cluster in try await clusters(affectedBy: request, resolver.client) {
-                    all.warnings += try await plan(cluster, from: cluster, writing: request.object).asWarnings.warnings
+                    all.warnings += try await plan(from: cluster, writing: request.object).asWarnings.warnings
                 }
                 return all
             }
             let old = request.old.map { EdgeCluster($0) }
-            let verdict = try await plan(EdgeCluster(request.object), from: old, writing: request.object)
+            let verdict = try await plan(from: old, writing: request.object)
             guard let old, !verdict.errors.isEmpty else { return verdict }
-            let wasValid = try await plan(old, from: old, writing: Unstructured(old)).errors.isEmpty
+            let wasValid = try await plan(from: old, writing: Unstructured(old)).errors.isEmpty
             return wasValid ? verdict : verdict.asWarnings
         } catch let error as StatusError {
             return Self.unchecked(request, error.message)
