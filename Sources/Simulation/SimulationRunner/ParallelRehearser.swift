@@ -14,11 +14,11 @@ public struct ParallelRehearser: Sendable {
     public mutating func forecast(of change: ProposedChange) async throws -> Forecast {
         let shape = ChangeShape(of: change)
         let digest = shape.digest
-        if let known = forecasts[digest] { return known.resolving(shape.names) }
+        if let known = forecasts[digest] { return known.resolving(shape.names).scaled(to: change.precedents) }
         do {
             let forecast = try await Self.rehearse(shape.change)
             forecasts[digest] = forecast
-            return forecast.resolving(shape.names)
+            return forecast.resolving(shape.names).scaled(to: change.precedents)
         } catch let error as RehearsalError {
             throw error.resolving(shape.names)
         }

@@ -31,7 +31,8 @@ extension PlanningClient {
                 proposed.plan = UpdatePlan(proposed.plan.record, from: proposed.from, to: proposed.to)
                 let key = ChangeRequest.key(of: proposed)
                 do {
-                    let forecast = try await rehearse(proposed)
+                    let isFleet = changes.count > ProposedChange.fleetSize
+                    let forecast = try await rehearse(isFleet ? proposed.generalized : proposed)
                     request.forecasts?[key] = ["json": forecast.json, "text": .string(forecast.text)]
                 } catch let failure as UserFacingError {
                     request.forecasts?[key] = ["error": failure.json]

@@ -34,6 +34,16 @@ public struct StepDurations: Sendable, Hashable {
         }
     }
 
+    /// Creates the durations of a group of similar clusters.
+    ///
+    /// - Parameter seconds: The range of some steps. The others have their ``defaults``.
+    init(borrowing seconds: [Step: ClosedRange<Int>]) {
+        entries = Self.defaults.entries
+        for (step, entry) in StepDurations(seconds: seconds).entries {
+            entries[step] = Entry(atLeast: entry.atLeast, atMost: entry.atMost, observations: 1, isBorrowed: true)
+        }
+    }
+
     /// The durations assumed for a cluster without history. They are the ranges measured on real Kubernetes
     /// (docs/development/benchmarks.md), with time added to `restart` for the firmware and the kernel.
     public static let defaults = StepDurations(seconds: [

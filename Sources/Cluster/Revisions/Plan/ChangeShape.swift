@@ -2,7 +2,7 @@ import CorbelAPI
 import Digests
 
 /// A change reduced to what its rehearsal depends on: aliases replace names, and irrelevant content is removed. Similar
-/// clusters have the same shape, and share one rehearsal.
+/// clusters have the same shape, and share one rehearsal. Its times are then scaled to each cluster's precedents.
 public struct ChangeShape: Sendable {
     /// The change to rehearse.
     public let change: ProposedChange
@@ -28,7 +28,6 @@ public struct ChangeShape: Sendable {
             durations: change.durations.renamed(names.alias(forHost:)))
         let manifests = history.flatMap(\.layers).flatMap(\.manifests)
         aliased.site = change.site.rehearsed.renamed(names.alias(forHost:), for: manifests)
-        aliased.precedents = change.precedents
         self.change = aliased
     }
 

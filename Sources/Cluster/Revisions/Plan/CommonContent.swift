@@ -2,8 +2,8 @@ import APIMachinery
 import CorbelAPI
 import Digests
 
-/// Removes the values and objects that are the same in all revisions and do not affect a rehearsal, and the bulk of the
-/// other objects.
+/// Removes the values and objects that are the same in all revisions and do not affect a rehearsal, and of the other
+/// objects their bulk and the places in which sites have values of their own.
 enum CommonContent {
     /// The kinds whose pods are rehearsed.
     private static let workloads: Set<String> = ["Deployment", "StatefulSet", "DaemonSet"]
@@ -20,11 +20,26 @@ enum CommonContent {
                 var reduced = versions.count == revisions.count ? reduce(layer, among: versions) : layer
                 // A pool that gains or loses its own values is compared with these.
                 if hasPools, layer.type <= .k8s { reduced.values = layer.values }
-                reduced.manifests = reduced.manifests.map(withoutBulk)
+                if layer.type > .k8s, versions.count < revisions.count {
+                    reduced.valuesText = ""
+                    reduced.values = [:]
+                }
+                let objects = Dictionary(grouping: versions.flatMap(\.manifests), by: \.key)
+                reduced.manifests = reduced.manifests.map { object in
+                    let all = objects[object.key] ?? []
+                    let isOutline = all.count == revisions.count && Set(all).count == 1
+                    return withoutBulk(isOutline ? object : numbered(object, among: all))
+                }
+                reduced.releases = []
+                reduced.secretKeys = []
+                let text = layer.secretKeys.isEmpty ? "" : reduced.json.encodedText
+                reduced.secretKeys = layer.secretKeys.filter { text.contains($0) }
                 return reduced
             }
             if revisions.allSatisfy({ $0.settings == revision.settings }) { reduced.settings = ClusterSettings() }
-            reduced.variables = revision.variables.filter { $0.secret != nil }
+            reduced.variables = revision.variables.filter { variable in
+                variable.secret != nil && !revisions.allSatisfy { $0.variables.contains(variable) }
+            }
             return reduced
         }
     }
@@ -39,6 +54,38 @@ enum CommonContent {
             if !isCommon || object.kind == PodDisruptionBudget.groupKind.kind { return object }
             return workloads.contains(object.kind) ? outline(of: object) : nil
         }
+        return reduced
+    }
+
+    /// Returns an object in which the number of its version replaces its data, or its containers' arguments and
+    /// environment. It still differs from its other versions where it did.
+    private static func numbered(_ object: Unstructured, among versions: [Unstructured]) -> Unstructured {
+        func number(of path: [String]) -> String? {
+            versions.firstIndex { $0.json[path: path] == object.json[path: path] }.map { "\($0)" }
+        }
+        var reduced = object
+        if object.hasKind(ConfigMap.groupKind) || object.hasKind(Secret.groupKind) {
+            for field in ["data", "binaryData", "stringData"] {
+                for key in object.json[field]?.objectValue?.keys ?? [] {
+                    reduced.json[field, key] = .string(Base64.encode(Array((number(of: [field, key]) ?? "").utf8)))
+                }
+            }
+        }
+        guard var template = object.spec["template"], template["spec", "containers"] != nil,
+            let version = number(of: ["spec", "template"])
+        else { return reduced }
+        template["metadata", "annotations"] = ["corbel.dev/version": .string(version)]
+        for field in ["initContainers", "containers"] {
+            guard let containers = template["spec", field]?.arrayValue else { continue }
+            template["spec", field] = .array(
+                containers.map { original in
+                    var container = original
+                    for key in ["command", "args"] { container[key] = nil }
+                    container["env"] = original["env"]?.arrayValue.map { .array($0.filter { $0["value"] == nil }) }
+                    return container
+                })
+        }
+        reduced.json["spec", "template"] = template
         return reduced
     }
 

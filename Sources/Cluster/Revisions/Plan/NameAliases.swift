@@ -1,6 +1,7 @@
 public import CorbelAPI
 
-/// Aliases for the names of a cluster, its hosts and its revisions. Aliases of hosts sort in the order of their names.
+/// Aliases for the names of a cluster, its hosts and its revisions. Aliases of hosts sort in the order of their names,
+/// with the datastore's leader last as in a rollout, so that clusters with different leaders can have the same shape.
 public struct NameAliases: Sendable {
     private static let prefix = "alias-"
     private static let clusterAlias = prefix + "cluster"
@@ -14,7 +15,9 @@ public struct NameAliases: Sendable {
     init(for change: ProposedChange) {
         clusterName = change.cluster.name
         let named = change.cluster.pools.flatMap { $0.hosts + $0.spares } + change.plan.hosts.map { $0.name }
-        for (number, host) in Set(named).sorted().enumerated() { hosts[host] = Self.alias("host", number) }
+        let leader = change.cluster.datastoreLeader
+        let sorted = Set(named).sorted { ($0 == leader ? 1 : 0, $0) < ($1 == leader ? 1 : 0, $1) }
+        for (number, host) in sorted.enumerated() { hosts[host] = Self.alias("host", number) }
         for (number, revision) in ([change.from] + change.origins + [change.to]).enumerated() {
             revisions[revision.name] = Self.alias("revision", number)
         }
@@ -36,7 +39,7 @@ public struct NameAliases: Sendable {
         var copy = EdgeCluster(namespace: Self.namespace, name: Self.clusterAlias)
         copy.pools = cluster.pools.map { pool in
             var pool = pool
-            if pool.has(\.hosts) { pool.hosts = pool.hosts.compactMap { hosts[$0] } }
+            if pool.has(\.hosts) { pool.hosts = pool.hosts.compactMap { hosts[$0] }.sorted() }
             pool.spares = pool.spares.compactMap { hosts[$0] }
             pool.witness = pool.witness.flatMap { hosts[$0] }
             return pool

@@ -129,6 +129,11 @@ extension SiteWorkloads {
 }
 
 extension Pod {
+    /// The key of the pod's controller, or its own if it has none.
+    public var workloadKey: ObjectKey {
+        controllerReference.map { ObjectKey($0.groupKind, namespace: namespace, name: $0.name) } ?? key
+    }
+
     /// Whether the pod of a ``SiteWorkloads`` has a volume that no other node can use.
     public var hasLocalVolume: Bool { json["hasLocalVolume"]?.boolValue ?? false }
 

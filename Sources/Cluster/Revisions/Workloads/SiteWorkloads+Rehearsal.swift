@@ -47,7 +47,7 @@ extension SiteWorkloads {
     func renamed(_ alias: (String) -> String?, for manifests: [Unstructured]) -> SiteWorkloads {
         let templates = manifests.compactMap { $0.spec["template"] }.map { Pod(json: $0) }
         let required = Set((pods + templates).flatMap { PodPlacement(of: $0).requiredLabels })
-        let nodes = self.nodes.compactMap { node -> JSONValue? in
+        let nodes = self.nodes.compactMap { node -> Node? in
             guard let name = alias(node.name) else { return nil }
             var renamed = node
             renamed.name = name
@@ -57,15 +57,15 @@ extension SiteWorkloads {
                 let step = 0x1p24 * 1000
                 renamed.allocatable?.thousandths["memory"] = (memory / step).rounded(.up) * step
             }
-            return renamed.json
-        }
-        let pods = self.pods.compactMap { pod -> JSONValue? in
+            return renamed
+        }.sorted { $0.name < $1.name }
+        let pods = self.pods.compactMap { pod -> Pod? in
             var renamed = pod
             renamed.nodeName = pod.nodeName.flatMap(alias)
-            return renamed.nodeName == nil ? nil : renamed.json
-        }
+            return renamed.nodeName == nil ? nil : renamed
+        }.sorted { $0.position < $1.position }
         var report = self
-        report.objects = nodes + pods + budgets.map(\.json)
+        report.objects = nodes.map(\.json) + pods.map(\.json) + budgets.map(\.json)
         return report
     }
 }

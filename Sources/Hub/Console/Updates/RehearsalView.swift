@@ -41,7 +41,7 @@ struct RehearsalView {
         switch update.forecast?.durationSource {
         case .history: "Simulated with the time that each step has taken on these hosts."
         case .mixed: "Simulated with the time that steps have taken on these hosts, as far as it is known."
-        case .similarClusters: "Simulated with the time that steps have taken in clusters with the same profiles."
+        case .similarClusters: "Simulated with the time that steps have taken in similar clusters."
         case .defaults: "Simulated with default durations: this cluster has no history yet."
         case nil: "The hub runs the update on a simulated copy of the cluster."
         }

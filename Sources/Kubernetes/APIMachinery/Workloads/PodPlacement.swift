@@ -55,16 +55,21 @@ public struct PodPlacement: Sendable {
         }
         if !node.isReady { return "node(s) were not ready" }
         if !selects(node) { return "node(s) didn't match Pod's node affinity/selector" }
-        if !hostPorts.isEmpty, others.contains(where: { !$0.hostPorts.isDisjoint(with: hostPorts) }) {
-            return "node(s) didn't have free ports for the requested pod ports"
-        }
-        let hasAntiAffinity = others.contains { other in
-            other.namespace == pod.namespace && antiAffinities.contains { $0.matches(other.labels) }
-        }
-        if hasAntiAffinity { return "node(s) didn't match pod anti-affinity rules" }
+        if let conflict = conflict(with: others) { return conflict }
         guard let allocatable = node.allocatable else { return nil }
         let free = allocatable.subtracting(others.reduce(ResourceAmounts()) { $0 + $1.requests })
         return pod.requests.firstLacking(in: free).map { "\(Self.insufficient) \($0)" }
+    }
+
+    /// Returns why the pod cannot share a node with others, whatever room it has; `nil` if it can.
+    public func conflict(with others: [Pod]) -> String? {
+        if !hostPorts.isEmpty, others.contains(where: { !$0.hostPorts.isDisjoint(with: hostPorts) }) {
+            return "node(s) didn't have free ports for the requested pod ports"
+        }
+        let hasAntiAffinity = antiAffinities.contains { selector in
+            others.contains { $0.namespace == pod.namespace && selector.matches($0.labels) }
+        }
+        return hasAntiAffinity ? "node(s) didn't match pod anti-affinity rules" : nil
     }
 
     /// Whether a node's labels and taints allow the pod, apart from the taints that Kubernetes sets for a while.

@@ -39,7 +39,7 @@ public struct ResourceAmounts: Sendable, Hashable {
     }
 
     /// Returns the first resource of which there is less in `free`.
-    func firstLacking(in free: Self) -> String? {
+    public func firstLacking(in free: Self) -> String? {
         thousandths.filter { $0.value > free.thousandths[$0.key] ?? 0 }.keys.min()
     }
 

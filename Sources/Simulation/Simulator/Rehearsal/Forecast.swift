@@ -45,7 +45,7 @@ public struct Forecast: Sendable, Hashable {
     public internal(set) var toRevision: String
     /// How the update ends if nothing goes wrong.
     public internal(set) var ending: RehearsedRun.Ending
-    public let total: Estimate?
+    public private(set) var total: Estimate?
     /// The total time for which the cluster's API is unavailable at its control-plane endpoint, including failovers of
     /// that address. `nil` if the cluster has several control-plane hosts and no such endpoint.
     public let apiDowntime: Estimate?
@@ -59,7 +59,7 @@ public struct Forecast: Sendable, Hashable {
     /// The durations that were assumed for the steps.
     public internal(set) var durations: StepDurations
     /// The number of earlier updates of the same kind to which the times are scaled.
-    public let precedents: Int
+    public private(set) var precedents = 0
     /// Whether the workloads are those that the site has reported, and not only those of the layers.
     public let usesSiteWorkloads: Bool
 
@@ -71,8 +71,7 @@ public struct Forecast: Sendable, Hashable {
         fromRevision = plan.fromRevision ?? ""
         toRevision = plan.toRevision
         ending = runs.first { $0.ending != .completes }?.ending ?? .completes
-        let scale = TimeScale(simulated: runs.map(\.length), measured: ending == .completes ? change.precedents : [])
-        (total, precedents) = (scale.total, scale.measured.count)
+        total = Estimate(runs.map(\.length))
         usesSiteWorkloads = !change.site.rehearsed.pods.isEmpty
         let hasAddress = change.cluster.network?.controlPlaneEndpoint?.host != nil
         let isAlone = plan.hosts.count { $0.role == .controlPlane } == 1
@@ -82,7 +81,7 @@ public struct Forecast: Sendable, Hashable {
             let starts = samples.compactMap { sample in sample.phases.first { Self.isDisruptive($0.phase) }?.start }
             return Host(
                 name: planned.name, impact: planned.impact, phases: Self.phases(in: samples),
-                start: scale.estimate(starts), end: scale.estimate(samples.compactMap(\.end)),
+                start: Estimate(starts), end: Estimate(samples.compactMap(\.end)),
                 down: Estimate(samples.compactMap(\.down)))
         }
         self.hosts = hosts.sorted { ($0.start?.typical ?? .zero) < ($1.start?.typical ?? .zero) }
@@ -102,6 +101,19 @@ public struct Forecast: Sendable, Hashable {
         }
         notRehearsed = change.notRehearsed
         self.trials = trials
+    }
+
+    /// Returns the forecast with the times of a cluster's `ProposedChange.precedents`, if the update completes.
+    public func scaled(to measured: [Duration]) -> Forecast {
+        guard ending == .completes, let scale = TimeScale(rehearsed: total, measured: measured) else { return self }
+        var forecast = self
+        forecast.total = scale.total
+        forecast.precedents = scale.count
+        for (index, host) in hosts.enumerated() {
+            forecast.hosts[index].start = scale.scaled(host.start)
+            forecast.hosts[index].end = scale.scaled(host.end)
+        }
+        return forecast
     }
 
     private static func phases(in samples: [RehearsedRun.Host]) -> [Phase] {

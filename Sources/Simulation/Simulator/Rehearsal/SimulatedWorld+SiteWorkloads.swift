@@ -66,10 +66,3 @@ extension SimulatedWorld {
         return workload
     }
 }
-
-extension Pod {
-    /// The key of the pod's controller, or its own if it has none.
-    var workloadKey: ObjectKey {
-        controllerReference.map { ObjectKey($0.groupKind, namespace: namespace, name: $0.name) } ?? key
-    }
-}

@@ -2,6 +2,7 @@ import APIMachinery
 import ClusterControllers
 import ControlLoop
 import CorbelAPI
+import Revisions
 
 /// Node registration and the scheduler.
 extension SimulatedWorld {
@@ -46,7 +47,7 @@ extension SimulatedWorld {
                     && placement.unschedulableReason(on: node, beside: placed[node.name] ?? []) == nil
             }
             let node = fitting.min { left, right in
-                Self.rank(of: left, for: pod, among: placed) < Self.rank(of: right, for: pod, among: placed)
+                rank(of: left, for: pod, among: placed) < rank(of: right, for: pod, among: placed)
             }
             guard let node else { continue }
             var bound = pod
@@ -58,11 +59,14 @@ extension SimulatedWorld {
     }
 
     /// A pod goes to the node of the lowest rank: that with the fewest pods. The pods of a StatefulSet, and those with
-    /// anti-affinity such as CoreDNS, avoid each other first.
-    private static func rank(of node: Node, for pod: Pod, among placed: [String: [Pod]]) -> (Int, Int, String) {
+    /// anti-affinity such as CoreDNS, avoid each other first. In a rehearsal, those of every workload do, as with
+    /// kube-scheduler's default topology spread constraints.
+    private func rank(of node: Node, for pod: Pod, among placed: [String: [Pod]]) -> (Int, Int, String) {
         let pods = placed[node.name] ?? []
         let hasAntiAffinity = pod.spec["affinity", "podAntiAffinity"] != nil
-        guard let owner = pod.controllerReference, owner.kind == statefulSet.kind || hasAntiAffinity else {
+        guard let owner = pod.controllerReference,
+            owner.kind == Self.statefulSet.kind || hasAntiAffinity || configuration.isRehearsal
+        else {
             return (0, pods.count, node.name)
         }
         return (pods.count { $0.controllerReference?.uid == owner.uid }, pods.count, node.name)

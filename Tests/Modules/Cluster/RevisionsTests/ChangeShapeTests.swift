@@ -84,11 +84,7 @@ struct ChangeShapeTests {
         let shape = ChangeShape(of: whole).change
         #expect(shape.plan.impact == whole.plan.impact && shape.plan.impact == .repave)
         #expect(shape.plan.hosts.map(\.impact) == whole.plan.hosts.map(\.impact))
-        let sorted = { (change: ProposedChange) in
-            let names = change.cluster.pools.flatMap(\.hosts)
-            return names.map { name in names.sorted().firstIndex(of: name) }
-        }
-        #expect(sorted(shape) == sorted(whole))
+        #expect(shape.plan.hosts.map(\.name) == shape.plan.hosts.map(\.name).sorted())
     }
 
     @Test("Aliases are resolved to the cluster's names")
@@ -97,7 +93,7 @@ struct ChangeShapeTests {
         let pools = shape.change.cluster.pools
         let message =
             "\(shape.change.cluster.name)-\(pools[0].hosts[1]) waits for \(pools[0].hosts[0]): \(shape.change.to.name)"
-        let resolved = "berlin-site-berlin-10 waits for berlin-9: berlin-site-1-2-abc"
+        let resolved = "berlin-site-berlin-9 waits for berlin-10: berlin-site-1-2-abc"
         #expect(shape.names.resolving(message) == resolved)
         #expect(shape.names.resolving(["why": [.string(message), 7]]) == ["why": [.string(resolved), 7]])
     }

@@ -546,7 +546,9 @@ struct RehearsalTests {
         var change = proposed
         change.findPrecedents(in: history)
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
-        #expect(forecast.total?.typical == .seconds(200) && forecast.precedents == 1)
+        let scaled = forecast.scaled(to: change.precedents)
+        #expect(scaled.total?.typical == .seconds(200) && scaled.precedents == 1)
+        #expect(forecast.record.scaled(to: change.precedents) == scaled.record)
     }
 
     @Test("The forecast uses the durations of earlier updates")

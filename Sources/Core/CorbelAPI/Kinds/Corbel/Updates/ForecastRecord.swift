@@ -51,7 +51,7 @@ public struct ForecastRecord: NestedObject {
         case history = "History"
         /// Some steps were observed.
         case mixed = "Mixed"
-        /// The cluster has no history, but other clusters with its profiles have one.
+        /// The cluster has no history but others with its profiles have one, or it shares its rehearsal with others.
         case similarClusters = "SimilarClusters"
         case defaults = "Defaults"
     }
