@@ -2,93 +2,145 @@ import CorbelAPI
 
 /// The updates that wait for a forecast, and which of them is next.
 ///
-/// A project's updates with the same title are one *change*, which may reach thousands of clusters. Changes take turns,
-/// so an urgent update of one cluster does not wait for a fleet's.
+/// A project's updates with the same title are one *change*, which may reach thousands of clusters. Each change has a
+/// lane, and lanes take turns, so an urgent update of one cluster does not wait for a fleet's. The updates that a user
+/// or a rollout waits for get a second lane.
 struct ForecastQueue {
     struct Job: Sendable, Hashable {
         let key: ObjectKey
-        let change: String
+        let lane: String
     }
 
-    private struct Change {
+    private struct Lane {
         var keys: ArraySlice<ObjectKey> = []
-        var running = 0
+        /// The number of updates that have arrived since the lane was last empty.
+        var arrivals = 0
+        /// The jobs that have started, and those of them that are not parked.
+        var started = 0
+        var active = 0
         var lastArrival = Duration.zero
         var lastStart = 0
     }
 
-    /// The most jobs at a time, of one change and of all. They mostly wait for their sites.
-    static let limits = (change: 16, all: 64)
-    /// A change runs one job at a time while it has this many updates and more keep arriving, since forecasts would
+    private struct Progress {
+        /// Whether the update has asked for a forecast again since the start.
+        var isRequested = false
+        var isParked = false
+    }
+
+    /// The most jobs at a time: the active ones of a lane and of all lanes, and those that wait for slow sites.
+    static let limits = (lane: 16, all: 64, parked: 500)
+    /// A lane runs one job at a time while it has this many updates and more keep arriving, since forecasts would
     /// slow down their creation.
     private static let burst = (size: 50, pause: Duration.seconds(2))
 
-    private var changes: [String: Change] = [:]
-    private var waiting: Set<ObjectKey> = []
-    /// The jobs that have started, and whether their update has asked for a forecast again since.
-    private var running: [ObjectKey: Bool] = [:]
+    private var lanes: [String: Lane] = [:]
+    /// The updates that have not started, and whether somebody waits for them.
+    private var waiting: [ObjectKey: Bool] = [:]
+    private var running: [ObjectKey: Progress] = [:]
     /// The updates whose forecast the API server has rejected.
     private var rejected: Set<ObjectKey> = []
+    private var parked = 0
     private var starts = 0
 
     /// Records the state of an update.
     mutating func observe(_ update: ClusterUpdate, isDeleted: Bool = false, uptime: Duration) {
         if isDeleted { rejected.remove(update.key) }
         guard !isDeleted, update.needsForecast, !rejected.contains(update.key) else {
-            waiting.remove(update.key)
+            waiting[update.key] = nil
             return
         }
         guard running[update.key] == nil else {
-            running[update.key] = true
+            running[update.key]?.isRequested = true
             return
         }
-        add(Job(key: update.key, change: "\(update.namespace)/\(update.plan.title ?? "")"), uptime: uptime)
+        let change = "\(update.namespace)/\(update.plan.title ?? "")"
+        add(Job(key: update.key, lane: change), uptime: uptime)
+        if update.isForecastRequested { prefer(update.key, in: "\(change)/requested") }
     }
 
-    /// Returns a job to start, of the change that has waited longest for its turn; `nil` if none may start now.
+    /// Prefers the updates of a rollout's current wave.
+    mutating func observe(_ rollout: FleetRollout) {
+        guard rollout.phase != .completed else { return }
+        // Blocked and skipped clusters give their places to later ones.
+        let passed = rollout.count(.blocked) + rollout.count(.skipped)
+        let size = rollout.waves.prefix(max(1, rollout.currentWave)).flatMap(\.values).reduce(passed, +)
+        for name in (rollout.updates ?? []).prefix(size) {
+            let key = ClusterUpdate.key(namespace: rollout.namespace, name: name)
+            prefer(key, in: "\(rollout.key)/\(max(1, rollout.currentWave))")
+        }
+    }
+
+    /// Returns a job to start, of the lane that has waited longest for its turn; `nil` if none may start now.
     mutating func start(uptime: Duration) -> Job? {
-        while let name = changes.filter({ mayStart($1, uptime) }).min(by: {
+        while let name = lanes.filter({ mayStart($1, uptime) }).min(by: {
             ($0.1.lastStart, $0.0) < ($1.1.lastStart, $1.0)
         })?.key {
-            if let key = changes[name]?.keys.popFirst(), waiting.remove(key) != nil {
+            if let key = lanes[name]?.keys.popFirst(), waiting.removeValue(forKey: key) != nil {
                 starts += 1
-                running[key] = false
-                changes[name]?.running += 1
-                changes[name]?.lastStart = starts
-                return Job(key: key, change: name)
+                running[key] = Progress()
+                lanes[name]?.started += 1
+                lanes[name]?.active += 1
+                lanes[name]?.lastStart = starts
+                return Job(key: key, lane: name)
             }
             removeIfIdle(name)
         }
         return nil
     }
 
+    /// Gives the place of a job whose site is slow to the next one.
+    mutating func park(_ job: Job) {
+        guard running[job.key]?.isParked == false, parked < Self.limits.parked else { return }
+        running[job.key]?.isParked = true
+        lanes[job.lane]?.active -= 1
+        parked += 1
+    }
+
+    /// Returns how many updates a job's lane has had. Very many lanes count as one.
+    func size(of job: Job) -> Int { lanes.count > Self.limits.all ? .max : lanes[job.lane]?.arrivals ?? 0 }
+
     enum Ending { case done, rejected, postponed }
 
     mutating func finish(_ job: Job, _ ending: Ending, uptime: Duration) {
-        let isRequested = running.removeValue(forKey: job.key) == true
-        changes[job.change]?.running -= 1
+        guard let progress = running.removeValue(forKey: job.key) else { return }
+        lanes[job.lane]?.started -= 1
+        if progress.isParked { parked -= 1 } else { lanes[job.lane]?.active -= 1 }
         if ending == .rejected {
             rejected.insert(job.key)
-        } else if isRequested || ending == .postponed {
+        } else if progress.isRequested || ending == .postponed {
             add(job, uptime: uptime)
         }
-        removeIfIdle(job.change)
+        removeIfIdle(job.lane)
     }
 
     private mutating func add(_ job: Job, uptime: Duration) {
-        guard waiting.insert(job.key).inserted else { return }
-        changes[job.change, default: Change()].keys.append(job.key)
-        changes[job.change]?.lastArrival = uptime
+        guard waiting[job.key] == nil else { return }
+        waiting[job.key] = false
+        append(job.key, to: job.lane)
+        lanes[job.lane]?.lastArrival = uptime
+    }
+
+    /// The update also stays in its first lane, and starts from whichever reaches it first.
+    private mutating func prefer(_ key: ObjectKey, in lane: String) {
+        guard waiting[key] == false else { return }
+        waiting[key] = true
+        append(key, to: lane)
+    }
+
+    private mutating func append(_ key: ObjectKey, to lane: String) {
+        lanes[lane, default: Lane()].keys.append(key)
+        lanes[lane]?.arrivals += 1
     }
 
     private mutating func removeIfIdle(_ name: String) {
-        if changes[name]?.keys.isEmpty == true, changes[name]?.running == 0 { changes[name] = nil }
+        if lanes[name]?.keys.isEmpty == true, lanes[name]?.started == 0 { lanes[name] = nil }
     }
 
-    private func mayStart(_ change: Change, _ uptime: Duration) -> Bool {
-        let isBurst = change.keys.count >= Self.burst.size && uptime - change.lastArrival < Self.burst.pause
-        // Half of the jobs are kept for changes that have none.
-        let limit = change.running == 0 ? Self.limits.all : Self.limits.all / 2
-        return !change.keys.isEmpty && running.count < limit && change.running < (isBurst ? 1 : Self.limits.change)
+    private func mayStart(_ lane: Lane, _ uptime: Duration) -> Bool {
+        let isBurst = lane.keys.count >= Self.burst.size && uptime - lane.lastArrival < Self.burst.pause
+        // Half of the jobs are kept for lanes that have none.
+        let limit = lane.active == 0 ? Self.limits.all : Self.limits.all / 2
+        return !lane.keys.isEmpty && running.count - parked < limit && lane.active < (isBurst ? 1 : Self.limits.lane)
     }
 }

@@ -8,12 +8,17 @@ public import ResourceClient
 public import Revisions
 import Synchronization
 
-/// Adds a forecast to every update that awaits approval. It asks many sites at once, and rehearses one update at a
-/// time.
+/// Adds a forecast to every update that awaits approval. It asks many sites at once. It rehearses one update of a
+/// fleet at a time, and beside it one that somebody probably waits for.
 ///
 /// No reconciler waits for the service, and it may be stopped at any time. Each update is rehearsed once; a failure is
 /// recorded in place of the forecast.
 public final class ForecastService: Sendable {
+    /// The most updates of a lane whose rehearsals are urgent.
+    private static let urgentLimit = 4
+    /// A site that has not responded by then gives its place in the queue to the next.
+    private static let slowSite = Duration.milliseconds(500)
+
     let client: any ResourceClient
     let rehearser: any UpdateRehearser
     /// Returns what the hub has of the images of a target revision, given the revision that the site runs.
@@ -28,9 +33,11 @@ public final class ForecastService: Sendable {
     let logger: Logger
 
     private let queue = Mutex(ForecastQueue())
-    /// For a rehearsal, the changes of a tenant take turns, and then the tenants.
-    private let changeTurns = FairSemaphore(width: ForecastQueue.limits.all, clientWidth: 1, capacity: .max)
-    private let tenantTurns = FairSemaphore(width: 1, clientWidth: 1, capacity: .max)
+    private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    /// For a rehearsal, the lanes of a tenant take turns, and then the tenants.
+    private let laneTurns = FairSemaphore(width: .max, clientWidth: 1, capacity: .max)
+    private let urgentTurns = FairSemaphore(width: 1, clientWidth: 1, capacity: .max)
+    private let fleetTurns = FairSemaphore(width: 1, clientWidth: 1, capacity: .max)
     /// The completed updates that the clusters of a project borrow durations from, with the uptime of their reading.
     private let samples = Mutex<[String: (updates: [ClusterUpdate], uptime: Duration)]>([:])
 
@@ -53,27 +60,60 @@ public final class ForecastService: Sendable {
 
     private var errors: ObjectErrors { ObjectErrors(of: "corbel-forecast", client: client, time: time, logger: logger) }
 
-    /// Runs until it is cancelled.
-    public func run() async throws {
-        let (wakeUps, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    /// Runs until it is cancelled. Call it once.
+    ///
+    /// - Parameter onUpdate: Called with every update, and with each of its changes.
+    public func run(onUpdate: @escaping @Sendable (ClusterUpdate, _ isDeleted: Bool) -> Void = { _, _ in }) async throws
+    {
+        let reflector = Reflector(client: client, time: time, logger: logger)
         let observe: @Sendable (Unstructured, Bool) -> Void = { [self] object, isDeleted in
-            queue.withLock { $0.observe(ClusterUpdate(object), isDeleted: isDeleted, uptime: time.uptime) }
-            wake.yield()
+            onUpdate(ClusterUpdate(object), isDeleted)
+            updateQueue { $0.observe(ClusterUpdate(object), isDeleted: isDeleted, uptime: time.uptime) }
+        }
+        let prefer: @Sendable (Unstructured) -> Void = { [self] rollout in
+            updateQueue { $0.observe(FleetRollout(rollout)) }
         }
         try await withThrowingDiscardingTaskGroup { group in
             group.addTask { [self] in
-                try await Reflector(client: client, time: time, logger: logger).streamAndWatch(
-                    ClusterUpdate.groupKind, item: { observe($0, false) }, listed: { _, _ in }, change: observe)
+                // Only updates that are in the queue can be preferred, so rollouts are read again after each list.
+                try await reflector.streamAndWatch(ClusterUpdate.groupKind, item: { observe($0, false) }) { _, _ in
+                    _ = try? await client.forEachObject(of: FleetRollout.groupKind, prefer)
+                } change: {
+                    observe($0, $1)
+                }
             }
-            for await _ in wakeUps {
+            group.addTask {
+                try await reflector.listAndWatch(FleetRollout.groupKind, list: { $0.forEach(prefer) }) { rollout, _ in
+                    prefer(rollout)
+                }
+            }
+            for await _ in wakeUps.stream {
                 while let job = queue.withLock({ $0.start(uptime: time.uptime) }) {
                     group.addTask { [self] in
                         let ending = try await attempt(job)
-                        queue.withLock { $0.finish(job, ending, uptime: time.uptime) }
-                        wake.yield()
+                        updateQueue { $0.finish(job, ending, uptime: time.uptime) }
                     }
                 }
             }
+        }
+    }
+
+    private func updateQueue(_ change: (inout ForecastQueue) -> Void) {
+        queue.withLock { change(&$0) }
+        wakeUps.continuation.yield()
+    }
+
+    /// Runs a request to a job's site, and parks the job if that takes long.
+    private func fromSite<Value: Sendable>(
+        of job: ForecastQueue.Job, _ request: () async throws -> Value
+    ) async throws -> Value {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { [self] in
+                try await time.sleep(for: Self.slowSite)
+                updateQueue { $0.park(job) }
+            }
+            defer { group.cancelAll() }
+            return try await request()
         }
     }
 
@@ -97,7 +137,7 @@ public final class ForecastService: Sendable {
         var content: ContentCheck?
         var outcome: RehearsalOutcome?
         do {
-            content = try await contentCheck(of: update)
+            content = try await fromSite(of: job) { try await contentCheck(of: update) }
             outcome = try await self.outcome(for: update, history, content, job)
         } catch let error where (error as? StatusError)?.isTransient != true {
             try Task.checkCancellation()
@@ -162,7 +202,8 @@ public final class ForecastService: Sendable {
             change.durations = change.durations.borrowing(for: change.cluster, from: completed)
             let images = await images(of: change)
             if change.cluster.isAtSite, SiteWorkloads.affects(change.plan, from: change.from) {
-                change.site = try await workloads(change.cluster.key)
+                let key = change.cluster.key
+                change.site = try await fromSite(of: job) { try await workloads(key) }
             }
             let content = change.site.adding(to: content, for: change.plan)
             let outcome = try await rehearsal(of: change, for: update, job)
@@ -174,9 +215,10 @@ public final class ForecastService: Sendable {
                 revisions: revisions, imageBytes: images.system.byteCount, poolBytes: images.poolBytes,
                 lacksImage: images.system.isMissing,
                 lacksKubernetesImage: images.kubernetes.isMissing, content: content, now: time.now)
-            var record = preflight.completing(ForecastRecord(json: forecast))
+            var record = preflight.completing(ForecastRecord(json: forecast).scaled(to: change.precedents))
             if let bytes = images.downloadBytes {
-                (record.imageBytes, record.downloadBytes) = (images.system.byteCount, bytes)
+                record.imageBytes = images.system.byteCount
+                record.downloadBytes = bytes
             }
             return .forecast(record.json)
         }
@@ -186,15 +228,22 @@ public final class ForecastService: Sendable {
     private func rehearsal(
         of change: ProposedChange, for update: ClusterUpdate, _ job: ForecastQueue.Job
     ) async throws -> RehearsalOutcome? {
+        func size() -> Int { queue.withLock { $0.size(of: job) } }
+        let isSmall = size() <= ProposedChange.fleetSize
+        if let known = rehearser.knownOutcome(of: isSmall ? change : change.generalized) { return known }
+        _ = await laneTurns.enter(job.lane)
+        defer { laneTurns.leave(job.lane) }
         let tenant = "\(TenantName(ofProject: update.namespace))"
-        _ = await changeTurns.enter(job.change)
-        defer { changeTurns.leave(job.change) }
-        _ = await tenantTurns.enter(tenant)
-        defer { tenantTurns.leave(tenant) }
+        let isUrgent = size() <= Self.urgentLimit
+        let turns = isUrgent ? urgentTurns : fleetTurns
+        _ = await turns.enter(tenant)
+        defer { turns.leave(tenant) }
         try Task.checkCancellation()
         guard let current = try await client.find(update.key), canUseForecast(current, as: update) else { return nil }
+        // The lane may have grown meanwhile.
+        let rehearsed = size() <= ProposedChange.fleetSize ? change : change.generalized
         return try await firstResult(of: [
-            { [self] in try await rehearser.rehearse(change) },
+            { [self] in try await rehearser.rehearse(rehearsed, isUrgent: isUrgent) },
             { [self] in
                 try await waitUntilObsolete(update)
                 return nil

@@ -2,24 +2,40 @@ import APIMachinery
 import Components
 import ContentStore
 import ControllerRuntime
-import CorbelAPI
+public import CorbelAPI
 public import Effects
 public import Logging
 public import ResourceClient
+import Synchronization
 
 /// Removes the forecast of a pending update once what it lacked is there, so that ``ForecastService`` makes a new one:
 /// images have been pushed, or a site that was unreachable is back and can report its workloads.
-public struct OutdatedForecasts: Sendable {
+public final class OutdatedForecasts: Sendable {
+    private static let missingImages: [Finding.Reason?] = [.imageMissing, .kubernetesImageMissing, .agentImageMissing]
+
     let client: any ResourceClient
     let checker: ContentChecker
     let time: any TimeSource
     let logger: Logger
+    /// The pending updates whose forecast lacks something.
+    private let incomplete = Mutex<Set<ObjectKey>>([])
 
     public init(client: any ResourceClient, checker: ContentChecker, time: any TimeSource, logger: Logger) {
         self.client = client
         self.checker = checker
         self.time = time
         self.logger = logger
+    }
+
+    /// Records the state of an update. Only those that were passed here are checked.
+    public func observe(_ update: ClusterUpdate, isDeleted: Bool) {
+        let findings = (update.forecast?.findings ?? []) + (update.forecast?.contentCheck?.findings ?? [])
+        let lacksSomething = findings.contains { finding in
+            Self.missingImages.contains(finding.reason) || finding.reason == .workloadsUnknown
+                || finding.reason == .containerImageMissing && finding.severity == .blocks
+        }
+        let isIncomplete = !isDeleted && update.awaitsApproval && lacksSomething
+        incomplete.withLock { if isIncomplete { $0.insert(update.key) } else { $0.remove(update.key) } }
     }
 
     /// Runs until it is cancelled.
@@ -29,24 +45,26 @@ public struct OutdatedForecasts: Sendable {
 
     private func pass() async throws {
         let errors = ObjectErrors(of: "corbel-forecast", client: client, time: time, logger: logger)
-        try await client.forEachObject(of: EdgeCluster.groupKind) { object in
-            let cluster = EdgeCluster(object)
-            let names = cluster.openUpdates
-            for update in try await client.find(ClusterUpdate.self, namespace: cluster.namespace, names: names) {
-                try await errors.isolating(update, to: "check whether the forecast is current") {
-                    guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { return }
-                    let options = WriteOptions(fieldManager: "corbel-forecast")
-                    _ = try await client.patch(
-                        update.key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
-                }
+        for key in incomplete.withLock({ $0 }) {
+            guard let update = try await client.find(key).map({ ClusterUpdate($0) }) else {
+                incomplete.withLock { _ = $0.remove(key) }
+                continue
+            }
+            try await errors.isolating(update, to: "check whether the forecast is current") {
+                guard update.awaitsApproval,
+                    let cluster = try await client.find(
+                        EdgeCluster.self, namespace: key.namespace, name: update.clusterName),
+                    try await isOutdated(update, of: cluster)
+                else { return }
+                let options = WriteOptions(fieldManager: "corbel-forecast")
+                _ = try await client.patch(key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
             }
         }
     }
 
     private func isOutdated(_ update: ClusterUpdate, of cluster: EdgeCluster) async throws -> Bool {
         let reasons = (update.forecast?.findings ?? []).map { $0.reason }
-        let images: [Finding.Reason?] = [.imageMissing, .kubernetesImageMissing, .agentImageMissing]
-        if reasons.contains(where: images.contains), try await hasHostImages(of: update) { return true }
+        if reasons.contains(where: Self.missingImages.contains), try await hasHostImages(of: update) { return true }
         if reasons.contains(.healthUnknown), reasons.contains(.workloadsUnknown) {
             return !(cluster.health?.findings ?? []).contains { $0.reason == .siteUnreachable }
         }

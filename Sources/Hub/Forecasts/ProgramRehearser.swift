@@ -1,10 +1,10 @@
 import CorbelAPI
 public import Effects
+import Planning
 public import Revisions
-import Synchronization
 
-/// Runs each rehearsal in a low-priority child process, `corbel rehearse`, so that it can neither starve nor crash the
-/// hub. Forecasts are cached by ``ChangeShape``, because one profile change may affect a thousand clusters in the same
+/// Runs each rehearsal in a child process, `corbel rehearse`, so that it cannot crash the hub, and at a low priority
+/// unless it is urgent. Forecasts are cached by ``ChangeShape``, because one profile change may affect a thousand clusters in the same
 /// way.
 public final class ProgramRehearser: UpdateRehearser {
     /// The path of `corbel`.
@@ -12,38 +12,36 @@ public final class ProgramRehearser: UpdateRehearser {
     let commands: any CommandRunner
     /// The time after which a rehearsal is aborted.
     private static let timeout = Duration.seconds(900)
-    /// The maximum number of cached forecasts.
-    private static let cacheLimit = 64
 
-    /// Forecasts by the digest of their shape, oldest first.
-    private let cache = Mutex<[(shape: String, forecast: JSONValue)]>([])
+    /// Forecasts by the digest of their shape.
+    private let cache = SharedCache<String, JSONValue>(limit: 64 << 20)
 
     public init(program: String, commands: any CommandRunner) {
         self.program = program
         self.commands = commands
     }
 
-    public func rehearse(_ change: ProposedChange) async throws -> RehearsalOutcome {
+    public func knownOutcome(of change: ProposedChange) -> RehearsalOutcome? {
         let shape = ChangeShape(of: change)
-        let digest = shape.digest
-        if let forecast = cache.withLock({ cache in cache.first { $0.shape == digest }?.forecast }) {
-            return .forecast(shape.names.resolving(forecast))
-        }
-        switch try await outcome(of: shape.change) {
+        return cache[shape.digest].map { .forecast(shape.names.resolving($0)) }
+    }
+
+    public func rehearse(_ change: ProposedChange, isUrgent: Bool = false) async throws -> RehearsalOutcome {
+        if let known = knownOutcome(of: change) { return known }
+        let shape = ChangeShape(of: change)
+        switch try await outcome(of: shape.change, isUrgent: isUrgent) {
         case .forecast(let forecast):
-            cache.withLock { cache in
-                if cache.count >= Self.cacheLimit { cache.removeFirst() }
-                cache.append((digest, forecast))
-            }
+            cache.insert(forecast, bytes: forecast.footprint, for: shape.digest)
             return .forecast(shape.names.resolving(forecast))
         case .refused(let failure):
             return .refused(ForecastFailure(failure.reason, shape.names.resolving(failure.message)))
         }
     }
 
-    private func outcome(of change: ProposedChange) async throws -> RehearsalOutcome {
+    private func outcome(of change: ProposedChange, isUrgent: Bool) async throws -> RehearsalOutcome {
         let command = Command(
-            program, ["rehearse", "--background"], input: change.json.encoded, outputLimit: 4 << 20,
+            program, ["rehearse", "--background"] + (isUrgent ? ["--urgent"] : []), input: change.json.encoded,
+            outputLimit: 4 << 20,
             timeout: Self.timeout)
         let result: CommandResult
         do {

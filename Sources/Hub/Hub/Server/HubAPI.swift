@@ -29,6 +29,7 @@ struct HubAPI: Sendable {
     let administration: AdministrationHandler
 
     let gateway: SiteGateway
+    let forecastRequests: ForecastRequests
     private let hub: HubComponents
     private let health: HealthHandler
     private let objects: any RequestHandler
@@ -45,8 +46,10 @@ struct HubAPI: Sendable {
         administration = AdministrationHandler(
             environment.configuration, directory: directory, health: health, registry: hub.registry, store: hub.store,
             keys: hub.keys, client: hub.client, authorizer: hub.access.authorizer, runtime: hub.runtime, logger: logger)
+        forecastRequests = ForecastRequests(
+            ConcurrencyLimitHandler(hub.server), client: hub.client, time: environment.time)
         objects = OpenRequestLimitHandler(
-            ActionRecorder(ConcurrencyLimitHandler(hub.server), timeline: hub.timeline), limit: Self.openRequestLimit)
+            ActionRecorder(forecastRequests, timeline: hub.timeline), limit: Self.openRequestLimit)
         connections = SiteConnectionHandler(hub.messenger, authorizer: hub.access.authorizer)
         let recordings = ShellRecordings(
             directory: directory.path + "/recordings", files: environment.files, time: environment.time, logger: logger)

@@ -93,10 +93,11 @@ public struct HubServer: Sendable {
         var services: [NamedService?] = [
             .cancelling("audit log", hub.audit.run),
             .cancelling("access control") { try await hub.access.run(hub.client) },
-            .cancelling("watch timers", hub.server.run),
+            .cancelling("watch timers", hub.server.run), .cancelling("object index", hub.index.run),
             .cancelling("disk reserve", reserve.run),
             .cancelling("administration", api.administration.run),
             .cancelling("timelines", hub.timeline.run), .cancelling("traffic", hub.traffic.run),
+            .cancelling("forecast requests", api.forecastRequests.run),
             .cancelling("site gateway", api.gateway.run), .cancelling("patches", hub.patches.run),
         ]
         if runsControllers {
@@ -123,10 +124,12 @@ public struct HubServer: Sendable {
 
     /// Returns a privileged client for `store` that bypasses the hub's admission plugins.
     static func client(
-        of store: any ResourceStore, time: any TimeSource, random: any RandomSource, version: String
+        of store: any ResourceStore, index: ObjectIndex? = nil, time: any TimeSource, random: any RandomSource,
+        version: String
     ) -> any ResourceClient {
         APIServer(
-            .init(registry: .hub, authorizer: MastersAuthorizer(), version: version), store: store, clock: time,
+            .init(registry: .hub, authorizer: MastersAuthorizer(), version: version), store: store, index: index,
+            clock: time,
             random: random
         ).client(as: systemUser)
     }

@@ -22,12 +22,15 @@ struct Rehearse: TerminalCommand {
     @Flag(help: "Run at the lowest priority, and exit when standard output is closed.")
     var background = false
 
+    @Flag(help: "Keep the priority, even with --background.")
+    var urgent = false
+
     /// The maximum size of a plan with its two revisions.
     static let inputLimit = 64 << 20
 
     func run(in context: CommandContext) async throws -> Int32 {
         if background {
-            CurrentExecutable.lowerPriority()
+            if !urgent { CurrentExecutable.lowerPriority() }
             ParentMonitor.exitWhenOutputCloses()
         }
         let input = try await context.terminal.readInput(limit: Self.inputLimit)

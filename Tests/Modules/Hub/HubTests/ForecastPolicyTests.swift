@@ -65,6 +65,38 @@ struct ForecastPolicyTests {
         #expect(started(&queue).map(\.key.name) == ["urgent-0"])
     }
 
+    @Test("The updates that a user or a rollout's current wave waits for come before the rest of their change")
+    func prefersAwaitedUpdates() {
+        var queue = queue(["a": 500])
+        _ = started(&queue)
+        var opened = ForecastSample.update("a-300")
+        opened.plan.title = "a"
+        opened.annotations = ["corbel.dev/forecast-requested": "true"]
+        queue.observe(opened, uptime: .zero)
+        var rollout = FleetRollout(namespace: "default", name: "r")
+        rollout.namedUpdates = ["a-499", "a-498", "a-497", "a-496"]
+        rollout.waves = [["Pending": 1], ["Pending": 2], ["Pending": 1]]
+        queue.observe(rollout)
+        let first = started(&queue)
+        #expect(first.map(\.key.name).sorted() == ["a-300", "a-499"] && first.map(queue.size) == [1, 1])
+        rollout.currentWave = 2
+        queue.observe(rollout)
+        #expect(started(&queue).map(\.key.name) == ["a-498", "a-497"])
+    }
+
+    @Test("Sites that do not respond keep no other update waiting")
+    func parksSlowSites() {
+        var queue = queue(["a": 1000])
+        var jobs: [ForecastQueue.Job] = []
+        while case let new = started(&queue), !new.isEmpty {
+            for job in new { queue.park(job) }
+            jobs += new
+        }
+        #expect(jobs.count == ForecastQueue.limits.parked + ForecastQueue.limits.lane)
+        for job in jobs { queue.finish(job, .done, uptime: .zero) }
+        #expect(started(&queue).count == ForecastQueue.limits.lane)
+    }
+
     @Test("An update has one job at a time, and another only if it was postponed or has asked again")
     func repeatsOnlyWhenNeeded() {
         var queue = queue(["a": 4])

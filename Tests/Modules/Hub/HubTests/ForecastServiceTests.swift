@@ -26,7 +26,9 @@ struct ForecastServiceTests {
 
         func open() { opened += 1 }
 
-        func rehearse(_ change: ProposedChange) async throws -> RehearsalOutcome {
+        nonisolated func knownOutcome(of change: ProposedChange) -> RehearsalOutcome? { nil }
+
+        func rehearse(_ change: ProposedChange, isUrgent: Bool) async throws -> RehearsalOutcome {
             started.append(change.to.name)
             let number = started.count
             while opened == 0 {
@@ -63,7 +65,9 @@ struct ForecastServiceTests {
         let count = Mutex(0)
 
         func allows(_ attributes: RequestAttributes) async -> Bool {
-            if attributes.user == Self.service, attributes.verb == "list", attributes.namespace.isEmpty {
+            if attributes.user == Self.service, attributes.verb == "list", attributes.namespace.isEmpty,
+                attributes.resource == ClusterUpdate.definition.groupResource
+            {
                 count.withLock { $0 += 1 }
             }
             return true

@@ -102,6 +102,8 @@ struct RehearsalCommandTests {
         let rehearser = ProgramRehearser(program: "/corbel", commands: commands)
         #expect(try await rehearser.rehearse(Self.change) == outcome)
         #expect(commands.lines == ["/corbel rehearse --background"])
+        _ = try await ProgramRehearser(program: "/corbel", commands: commands).rehearse(Self.change, isUrgent: true)
+        #expect(commands.lines.last == "/corbel rehearse --background --urgent")
     }
 
     @Test(

@@ -50,7 +50,7 @@ struct ForecastTests {
         _ = try await client.create(update, by: "test")
     }
 
-    /// Suspends the next rehearsal of the server with this directory, once it runs at the lowest priority.
+    /// Suspends the next rehearsal of the server with this directory.
     ///
     /// It watches on a thread of its own: other tests may keep a task waiting for longer than a rehearsal takes.
     private final class Interceptor: Sendable {
@@ -73,7 +73,8 @@ struct ForecastTests {
             let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
             return names.compactMap { Int32($0) }.first { process in
                 let fields = read("\(process)/stat").split(separator: " ")
-                return fields.count > 18 && fields[18] == "19" && read("\(fields[3])/cmdline").contains(directory)
+                return fields.count > 3 && read("\(process)/cmdline").contains("\0rehearse\0")
+                    && read("\(fields[3])/cmdline").contains(directory)
             }
         }
     }
@@ -102,7 +103,7 @@ struct ForecastTests {
                 }
                 kill(child, SIGCONT)
                 try await create("shop", client)
-                // At the lowest priority, a rehearsal takes long while other programs are busy.
+                // A rehearsal takes long while other programs are busy.
                 let forecast = try await eventually("a forecast", minutes: 15) {
                     try await client.list(ClusterUpdate.self, namespace: "default")
                         .first { $0.clusterName == "shop" }?.forecast?.json
