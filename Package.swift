@@ -396,11 +396,9 @@ let package = Package(
         module(
             "Hub/Forecasts",
             [
-                "CorbelAPI", "Components", "Effects", "APIMachinery", "ControllerRuntime", "ResourceClient",
-                "ContentStore",
-                "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts", "ObjectChecks", "Planning", "Reports",
-                "Revisions",
-                "HostRegistration", logging,
+                "CorbelAPI", "Components", "Effects", "APIMachinery", "APIServer", "ControllerRuntime",
+                "ResourceClient", "ContentStore", "ImageFormat", "OCI", "ClusterControllers", "FleetRollouts",
+                "ObjectChecks", "Planning", "Reports", "Revisions", "HostRegistration", logging,
             ]),
         module(
             "Hub/HostRegistration",
@@ -439,7 +437,12 @@ let package = Package(
                 "ContentStore", "OCI", "Registry", "Workers", "HubSync", "Accounts", "Administration", "Console",
                 logging,
             ]),
-        module("Hub/History", ["CorbelAPI", "Effects", "APIServer", "ResourceClient", "HostRegistration", logging]),
+        module(
+            "Hub/History",
+            [
+                "CorbelAPI", "Components", "Effects", "APIServer", "ControllerRuntime", "ResourceClient",
+                "ContentStore", "OCI", "ClusterControllers", "Planning", "HostRegistration", logging,
+            ]),
         module(
             "Hub/SiteGateway",
             [
@@ -693,9 +696,9 @@ let package = Package(
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
                 "Helm", "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers",
-                "EdgeClusterController", "Providers", "Provisioning", "Revisions", "Accounts", "Administration",
-                "Audit", "Forecasts", "HostRegistration", "Hub", "HubRegistry", "HubStorage", "corbel",
-                "ClientConformance", "TestImages", "TestKubernetes", "TestSupport", logging,
+                "EdgeClusterController", "Planning", "Providers", "Provisioning", "Revisions", "Accounts",
+                "Administration", "Audit", "Console", "Forecasts", "History", "HostRegistration", "Hub", "HubRegistry",
+                "HubStorage", "corbel", "ClientConformance", "TestImages", "TestKubernetes", "TestSupport", logging,
             ]),
         tests(
             "Modules/Hub/IdentityTests",
@@ -706,8 +709,8 @@ let package = Package(
         tests(
             "Modules/Simulation/SimulatorTests",
             [
-                "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync", "Revisions",
-                "HostStateMachine", "Simulator", "TestSupport",
+                "CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "Revisions", "HostStateMachine", "Simulator", "TestSupport",
             ]),
         tests(
             "Modules/Programs/AgentProgramTests",

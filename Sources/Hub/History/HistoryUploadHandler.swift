@@ -43,9 +43,8 @@ public struct HistoryUploadHandler: RequestHandler {
 
     private func store(_ body: JSONValue, of host: Unstructured, user: String) async throws {
         let now = timeline.time.now
-        let periods = UsageSeries(json: body["usage"] ?? [:]).periods
         try await timeline.change(UsageHistory.self, of: host) { history in
-            history.series = history.series.setting(periods, now: now)
+            history.series = history.series.merging(UsageSeries(json: body["usage"] ?? [:]), now: now)
             try budget.spend(on: history.json, by: user)
         }
         // A host cannot speak for a person, or for another host.

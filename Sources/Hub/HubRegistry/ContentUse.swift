@@ -26,6 +26,11 @@ struct ContentUse {
             add([$0.json, Self.completed(EtcdSnapshot($0).images)], for: $0)
         }
         try await client.forEachObject(of: PackRegistry.groupKind, namespace: project) { add($0.json, for: $0) }
+        for kind in [ClusterUpdate.groupKind, Timeline.groupKind, UsageHistory.groupKind] {
+            try await client.forEachObject(of: kind, namespace: project) {
+                add(.string($0.archiveDigest ?? ""), for: $0)
+            }
+        }
         // Hosts write the status of these, so only the spec counts.
         for kind in [EdgeCluster.groupKind, EdgeHost.groupKind] {
             try await client.forEachObject(of: kind, namespace: project) { add($0.spec, for: $0) }

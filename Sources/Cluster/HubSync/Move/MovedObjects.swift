@@ -16,7 +16,7 @@ public struct MovedObjects: Sendable {
     public var hosts: [EdgeHost] { related(EdgeHost.self) }
     public var revisions: [ClusterRevision] { related(ClusterRevision.self) }
     public var snapshots: [EtcdSnapshot] { related(EtcdSnapshot.self).filter { !$0.isDeleting } }
-    var updates: [ClusterUpdate] { related(ClusterUpdate.self) }
+    public var updates: [ClusterUpdate] { related(ClusterUpdate.self) }
 
     /// The profiles of the spec, and those of earlier revisions, to which users may revert.
     var profiles: [ClusterProfile] {

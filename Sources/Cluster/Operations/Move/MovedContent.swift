@@ -28,7 +28,7 @@ struct MovedContent: Equatable {
         }
         let pins: [String] = files.compactMap { ImageDigest.of(reference: $0) }
         project = objects.cluster.namespace
-        digests = Set(blobs.map { $0.digest }).union(archives + pins)
+        digests = Set(blobs.map { $0.digest }).union(archives + pins + objects.updates.compactMap(\.archiveDigest))
         // A profile may name an image file by its tag alone.
         let tags = files.map { file in String(file.prefix { $0 != "@" }) }
         images = Set(tags).union(revisions.flatMap { $0.containerImages })

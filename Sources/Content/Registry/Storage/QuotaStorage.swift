@@ -100,8 +100,14 @@ public final class QuotaStorage: RegistryStorage {
         let name = Self.owner(of: key)
         let owner = try await tenant(name) ?? Tenant(name: name.rawValue)
         guard owner.storageLimit != nil, account(of: name, { $0.expiry }) <= time.uptime else { return owner }
+        let start = time.uptime
         let size = try await size(of: name)
-        account(of: name) { ($0.bytes, $0.expiry) = (size, time.uptime + .seconds(10)) }
+        let now = time.uptime
+        account(of: name) { account in
+            account.bytes = size
+            // A large fleet has a hundred thousand files.
+            account.expiry = now + max(.seconds(10), (now - start) * 20)
+        }
         return owner
     }
 

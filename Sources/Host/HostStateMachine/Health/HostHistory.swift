@@ -71,7 +71,7 @@ public struct HostHistory: Sendable {
         // A mean would hide the moment at which memory or disk ran out.
         usage.memory = samples.compactMap { $0.memory }.max()
         usage.disk = samples.compactMap { $0.disk }.max()
-        self.usage = self.usage.setting([(now, usage)], now: now)
+        self.usage = self.usage.merging(UsageSeries(usage, at: now), now: now)
     }
 
     /// Records what has changed since the last observation.

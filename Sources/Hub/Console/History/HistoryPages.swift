@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Operations
+import Planning
 import Revisions
 import WebUI
 
@@ -61,8 +62,13 @@ enum HistoryPages {
     ) async throws -> HTML {
         let (project, query) = (context.parameter("project"), context.query)
         let days = periods.first { $0.value == query["days"] }.flatMap { Int($0.value) } ?? 1
-        let usage = try await context.find(UsageHistory.self, in: project, names: hosts)
-        let timeline = try await context.find(Timeline.self, in: project, name: cluster ?? "")
+        var usage: [UsageHistory] = []
+        for history in try await context.find(UsageHistory.self, in: project, names: hosts) {
+            usage.append(try await context.registry.completed(history, now: context.now))
+        }
+        var timeline = try await context.find(Timeline.self, in: project, name: cluster ?? "")
+        if let stored = timeline { timeline = try await context.registry.completed(stored, now: context.now) }
+        let isIncomplete = timeline?.archiveDigest != nil || usage.contains { $0.archiveDigest != nil }
         let events = (timeline?.events ?? []).reversed().filter { event in
             including(event) && event.time.map { context.now - $0 <= .seconds(days * 86_400) } == true
                 && [nil, event.category.rawValue].contains(query["category"])
@@ -73,6 +79,9 @@ enum HistoryPages {
         return HTML.stack {
             HTML.filterBar(query, search: "Search the timeline") {
                 HTML([.choice(query, "days", "Period", periods), .filter(query, "category", "Category", categories)])
+            }
+            if isIncomplete {
+                HTML.notice("Only the last day is shown: the hub's registry lacks the archive, or you may not read it.")
             }
             UsageCharts(histories: usage, days: days, now: context.now).card
             HTML.card("Timeline") {

@@ -40,6 +40,9 @@ struct UpdatePage: Page {
 
     var content: HTML {
         if let notice = review.site.notice(now: now) { HTML.notice(notice) }
+        if update.archiveDigest != nil {
+            HTML.notice("The changes are not shown: the hub's registry lacks their archive, or you may not read it.")
+        }
         halt
         // Without the form, nothing else would say why a submission was refused.
         if !approval.isNeeded || !review.mayDecide { form.summary }

@@ -19,7 +19,7 @@ struct UpdateReview: Sendable {
 extension UpdateReview {
     /// Reads the update that the route's parameters identify.
     init(_ context: PageContext) async throws {
-        let update = try await context.read(ClusterUpdate.self)
+        let update = try await context.registry.completed(context.read(ClusterUpdate.self), now: context.now)
         let namespace = update.namespace
         self.init(update: update)
         mayDecide = await context.may("patch", ClusterUpdate.self, in: namespace, name: update.name)

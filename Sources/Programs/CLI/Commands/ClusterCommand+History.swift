@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Planning
 import ResourceClient
 
 /// `corbel cluster history`.
@@ -23,10 +24,15 @@ struct ClusterHistory: TerminalCommand {
 
     func run(in context: CommandContext) async throws -> Int32 {
         let (since, until) = try period.bounds(now: context.time.now)
-        let timeline = try await context.connected(options) { connection in
+        let timeline = try await context.connected(options) { connection -> Timeline? in
             // A misspelt name must not look like a quiet cluster.
             _ = try await connection.client.get(EdgeCluster.key(namespace: connection.namespace, name: cluster))
-            return try await connection.client.find(Timeline.self, namespace: connection.namespace, name: cluster)
+            let stored = try await connection.client.find(Timeline.self, namespace: connection.namespace, name: cluster)
+            guard let stored else { return nil }
+            return try await connection.registry.completed(stored, now: context.time.now)
+        }
+        if timeline?.archiveDigest != nil {
+            context.progress.event("older events are left out: the hub's registry lacks them, or you may not read it")
         }
         let events = (timeline?.events ?? []).filter { $0.time.map { since ?? $0 <= $0 && $0 <= until ?? $0 } == true }
         if events.isEmpty { context.progress.event("nothing has happened in this period") }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterControllers
 import CorbelAPI
+import Effects
 import Planning
 import Reports
 
@@ -121,7 +122,8 @@ extension CommandContext {
             let found = try await selection.find(target.name) { $0.mayBeUnderWay || $0.phase == .halted }
             if action == .resume, found.phase == .aborted { throw UserFacingError.aborted(found) }
             guard let action, action.patch(found) != nil else {
-                return try await follow(found, to: goal, connection.client, target.options, target.waiting)
+                let whole = try await connection.registry.completed(found, now: time.now)
+                return try await follow(whole, to: goal, connection.client, target.options, target.waiting)
             }
             let changed = try await connection.client.amend(found.key) { object in
                 let update = ClusterUpdate(object)

@@ -13,8 +13,10 @@ extension CommandContext {
     ) async throws -> Int32 {
         try await warnIfSiteIsUnreachable(for: update, client)
         let selection = UpdateSelection(client: client, namespace: update.namespace)
+        // A finished update stays as it is, and the caller may have added its archived parts.
+        func current() async throws -> ClusterUpdate { update.isFinal ? update : try await selection.find(update.name) }
         guard !waiting.doesNotWait else {
-            show(try await selection.find(update.name), outcome: nil, options)
+            show(try await current(), outcome: nil, options)
             return 0
         }
         let progress = progress
@@ -31,7 +33,7 @@ extension CommandContext {
             return nil
         }
         guard outcome != .deleted else { throw UserFacingError("\(update.name) was deleted") }
-        let last = try await selection.find(update.name)
+        let last = try await current()
         show(last, outcome: outcome, options)
         if goal.isMet(by: outcome) { return 0 }
         throw Self.failure(outcome, last)

@@ -35,9 +35,16 @@ struct HistoryTests {
 
     @Test("Whatever the times, a series fits its field")
     func staysBounded() {
-        let times = [Timestamp(seconds: 0), now - Timeline.retention, now + .seconds(3600), now + .seconds(9e9)]
+        let oldest = now - Timeline.retention + UsageSeries.step
+        let times = [Timestamp(seconds: 0), oldest, now + .seconds(3600), now + .seconds(9e9)]
         let series = UsageSeries().setting(times.map { ($0, usage(1)) }, now: now)
         #expect(series.periods.count == 2)
         #expect(series.samples.utf8.count <= 20_000)
+    }
+}
+
+extension UsageSeries {
+    fileprivate func setting(_ periods: [(Timestamp, ResourceUsage)], now: Timestamp) -> UsageSeries {
+        periods.reduce(self) { $0.merging(UsageSeries($1.1, at: $1.0), now: now) }
     }
 }

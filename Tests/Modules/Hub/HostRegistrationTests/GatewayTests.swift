@@ -208,7 +208,7 @@ struct GatewayTests {
         reboot.host = "cp2"
         let body: JSONValue = [
             "events": [reboot.json, TimelineEvent(.action, "ada deleted all", at: now).json],
-            "usage": UsageSeries().setting([(now, ResourceUsage { $0.cpu = 7 })], now: now).json,
+            "usage": UsageSeries(ResourceUsage { $0.cpu = 7 }, at: now).json,
         ]
         let handler = HistoryUploadHandler(
             timeline: timeline, authorizer: site.hub.authorizer, budget: HostWriteBudget(time: site.hub.clock))

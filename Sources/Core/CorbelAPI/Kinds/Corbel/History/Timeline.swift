@@ -15,7 +15,9 @@ public struct Timeline: TypedResource, JSONView {
 
     public static let definition = ResourceDefinition(
         group: APIGroup.corbel, version: "v1alpha1", kind: "Timeline", plural: "timelines",
-        schema: schema("What has happened to the cluster of the same name in the last 30 days. The hub writes it."),
+        schema: schema(
+            "What has happened to the cluster of the same name. The hub writes it, and moves the events to an archive "
+                + "daily. `corbel cluster history` prints those of 30 days."),
         hasStatus: false, columns: [.age])
 
     /// How long events and usage are kept.

@@ -1,4 +1,5 @@
-/// How much of its CPU, memory and disk the host of the same name has used in the last 30 days.
+/// How much of its CPU, memory and disk the host of the same name has used in the last 30 days. The object has the
+/// last day at most, and its archive the rest (``Archivable``).
 public struct UsageHistory: TypedResource, JSONView {
     public final class Fields: Sendable {
         public let series = Field<UsageSeries>("usage", "The usage in periods of ten minutes.", .omitEmpty)
@@ -11,7 +12,9 @@ public struct UsageHistory: TypedResource, JSONView {
 
     public static let definition = ResourceDefinition(
         group: APIGroup.corbel, version: "v1alpha1", kind: "UsageHistory", plural: "usagehistories",
-        schema: schema("The CPU, memory and disk usage of the host of the same name. The hub writes it."),
+        schema: schema(
+            "The CPU, memory and disk usage of the host of the same name. The hub writes it, and moves it to an archive "
+                + "daily."),
         hasStatus: false, columns: [.age])
 
     /// Where a host posts `{"events": [TimelineEvent], "usage": UsageSeries}`.
@@ -54,18 +57,34 @@ public struct UsageSeries: NestedObject {
         }
     }
 
-    /// Returns the series with other values for some periods, and without those outside the retention.
-    public func setting(_ changes: [(start: Timestamp, usage: ResourceUsage)], now: Timestamp) -> UsageSeries {
-        let kept = (now - Timeline.retention)...(now + .seconds(3600))
-        let all = (periods + changes).map { (Self.period(of: $0.start), $0.usage) }.filter { kept.contains($0.0) }
-        let values = Dictionary(all) { _, later in later }
-        guard let first = values.keys.min(), let last = values.keys.max() else { return UsageSeries() }
-        let bytes = (0...Int(((last - first) / Self.step).rounded())).flatMap { index -> [UInt8] in
-            let usage = values[first + Self.step * index]
-            return [usage?.cpu, usage?.memory, usage?.disk].map { $0.map { UInt8(clamping: $0) } ?? Self.unknown }
+    /// Creates the series of the one period that contains a time.
+    public init(_ usage: ResourceUsage, at time: Timestamp) {
+        json = [:]
+        self.start = Self.period(of: time)
+        let values: [Int?] = [usage.cpu, usage.memory, usage.disk]
+        self.samples = Base64.encode(values.map { value in value.map { UInt8(clamping: $0) } ?? Self.unknown })
+    }
+
+    /// Returns the series with the known periods of a later one, and without those outside the retention.
+    public func merging(_ later: UsageSeries, now: Timestamp) -> UsageSeries {
+        let first = Self.period(of: now - Timeline.retention) + Self.step
+        let count = Int((now + .seconds(3600) - first) / Self.step) + 1
+        var bytes = [UInt8](repeating: Self.unknown, count: 3 * count)
+        for series in [self, later] {
+            guard let start = series.start, let samples = Base64.decode(series.samples) else { continue }
+            let offset = Int(((Self.period(of: start) - first) / Self.step).rounded())
+            for index in 0..<samples.count / 3 where (0..<count).contains(offset + index) {
+                let values = samples[3 * index..<3 * index + 3]
+                guard values.contains(where: { $0 <= 100 }) else { continue }
+                let position = 3 * (offset + index)
+                bytes[position..<position + 3] = values
+            }
         }
+        guard let lower = bytes.firstIndex(where: { $0 <= 100 }), let upper = bytes.lastIndex(where: { $0 <= 100 })
+        else { return UsageSeries() }
         var series = UsageSeries()
-        (series.start, series.samples) = (first, Base64.encode(bytes))
+        series.start = first + Self.step * (lower / 3)
+        series.samples = Base64.encode(Array(bytes[lower / 3 * 3..<upper / 3 * 3 + 3]))
         return series
     }
 }
