@@ -14,7 +14,7 @@ public protocol RevisionResolver: Sendable {
     /// change.
     func progress(of cluster: ObjectKey) -> String?
 
-    /// Resolves a cluster soon, even if that was deferred because nothing seemed to have changed.
+    /// Resolves a cluster before others, and even if that was deferred because nothing seemed to have changed.
     func expedite(_ cluster: ObjectKey)
 
     /// Returns the hub's key for the ``Fingerprints`` of a project.

@@ -16,18 +16,22 @@ struct Housekeeping: Sendable {
     let tenants: TenantController
     /// Collects the garbage of the registry.
     let blobs: @Sendable () async throws -> Void
-    /// Looks for snapshots whose archives are lost.
-    var archives: (@Sendable () async throws -> Void)?
     /// Copies notifications into the timelines of their clusters.
     var timelines: (@Sendable () async throws -> Void)?
-    /// Reconciles the `HostKeyClaims`.
-    var hostKeys: (@Sendable () async throws -> Void)?
+    /// More periodic work that reads all objects of some kinds.
+    var scans: [@Sendable () async throws -> Void] = []
+    /// Returns when the hosts have had the time to reconnect after a start. No scan begins before that.
+    var waitForHosts: @Sendable () async throws -> Void = {}
 
     /// Runs until it is cancelled.
     func run() async throws {
+        let deferred: @Sendable () async throws -> Void = {
+            try await waitForHosts()
+            try await runTogether([events.run, hostRequests.run] + scans)
+        }
         try await runTogether([
-            { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
-            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs, archives, timelines, hostKeys,
+            { try await monitor.lead() }, collector.run, compactor.run, signingRequests.run, clientCertificates.run,
+            revisions.run, tenants.run, blobs, timelines, deferred,
         ])
     }
 }

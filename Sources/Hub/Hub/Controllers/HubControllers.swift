@@ -35,6 +35,7 @@ struct HubControllers: Sendable {
     let registry: Registry
     let patches: UpdatePatches
     let resolver: HubResolver
+    let resolutions: ResolutionRecords
     let catalogs: CatalogSync
     let notifier: Notifier
     /// Creates and deletes virtual machines until it is cancelled.
@@ -68,7 +69,8 @@ struct HubControllers: Sendable {
             let services: [Service?] = [
                 Service("reconcilers") { try await reconcile(in: LeadershipTerm(transitions: transitions)) },
                 Service("catalogues", catalogs.run), housekeeping.map { Service("housekeeping", $0.run) },
-                forecasts.map { Service("forecasts", $0.run) }, Service("outdated forecasts", outdated.run),
+                forecasts.map { service in Service("forecasts") { try await service.run(onUpdate: outdated.observe) } },
+                Service("outdated forecasts", outdated.run),
                 Service("notifications", notifier.run), Service("halt queries", queries.run),
                 Service("provisioning", provision), Service("patches", patches.run),
                 Service("sharing", SharingSync(client: client, registry: registry, time: time, logger: logger).run),
@@ -80,7 +82,7 @@ struct HubControllers: Sendable {
     }
 
     private func reconcile(in term: LeadershipTerm) async throws {
-        let background = BackgroundResolver(resolver, time: time)
+        let background = BackgroundResolver(resolver, records: resolutions, time: time)
         let runner = ControllerRunner(
             client: client, reconcilers: reconcilers(term, background),
             time: time, random: random, name: "corbel", logger: logger, wakes: background.wakes,

@@ -6,6 +6,7 @@ import Effects
 import Logging
 import PKI
 import ResourceClient
+import ResourceStore
 import Revisions
 
 /// Re-signs stored revisions whose `objectSignature` is missing or was made with a previous key.
@@ -22,16 +23,22 @@ struct RevisionSigner: Sendable {
     let logger: Logger
     /// How many revisions are in memory at a time. Each can have more than a megabyte.
     var pageSize = 20
+    /// Remembers the key of the last complete pass, so that the next start does not read all revisions again.
+    var records: PrivateRecords?
 
     /// Runs until it is cancelled. One complete pass is enough, because the key changes only with a restart.
     func run() async throws {
         var isDone = false
-        // A start usually keeps the key. Reading all revisions then waits until the hosts have reconnected.
-        if (try? await isFirstPageSigned()) == true { try await time.sleep(for: Self.interval) }
-        try await runPeriodically(
-            to: "sign all revisions again", every: Self.interval, time: time, logger: logger
-        ) {
-            if !isDone { try await pass() }
+        let keyText = try key.pem.text
+        if (try? await isFirstPageSigned()) == true {
+            isDone = (try? await records?.find("key"))?.text == keyText
+            // A start usually keeps the key. Reading all revisions then waits until the hosts have reconnected.
+            try await time.sleep(for: Self.interval)
+        }
+        try await runPeriodically(to: "sign all revisions again", every: Self.interval, time: time, logger: logger) {
+            guard !isDone else { return }
+            try await pass()
+            try await records?.write(keyText, as: "key")
             isDone = true
         }
     }

@@ -46,19 +46,27 @@ final class BackgroundResolver: RevisionResolver {
         var errors: [Job.Kind: String] = [:]
         /// The jobs that are queued or running.
         var active: Set<Job.Kind> = []
+        /// The jobs that have not started.
+        var queued: Set<Job.Kind> = []
+        /// Whether the cluster's own spec has changed. Its jobs then overtake those of a change of the whole fleet.
+        var isUrgent = false
         var hasResolved = false
         /// Whether the first resolution waits for its turn in ``releaseDeferredJobs()``.
         var isDeferred = false
     }
 
     private let resolver: HubResolver
+    private let records: ResolutionRecords?
     private let time: any TimeSource
+    /// The clusters whose record is to be written or removed.
+    private let unrecorded = Mutex<Set<ObjectKey>>([])
     private let clusters = Mutex<[ObjectKey: Work]>([:])
-    private let jobs = AsyncStream.makeStream(of: Job.self)
+    private let jobs = AsyncStream.makeStream(of: (job: Job, isUrgent: Bool).self)
     private let deferred = AsyncStream.makeStream(of: ObjectKey.self)
     private let finished = AsyncStream.makeStream(of: ObjectKey.self)
 
-    init(_ resolver: HubResolver, time: any TimeSource) {
+    init(_ resolver: HubResolver, records: ResolutionRecords? = nil, time: any TimeSource) {
+        self.records = records
         self.resolver = resolver
         self.time = time
     }
@@ -76,6 +84,7 @@ final class BackgroundResolver: RevisionResolver {
         return withWork(of: job.cluster) { work in
             guard work.inputs[job.kind] != input else { return work.outcomes[job.kind]?.resolution ?? .pending([]) }
             work.isDeferred = mayWait && work.inputs.isEmpty
+            work.isUrgent = false
             // The resolution as a new cluster was of an earlier spec.
             work.inputs[.resolve(hasRunningRevision: false)] = nil
             work.outcomes[.resolve(hasRunningRevision: false)] = nil
@@ -106,6 +115,18 @@ final class BackgroundResolver: RevisionResolver {
     }
 
     func expedite(_ cluster: ObjectKey) {
+        release(cluster)
+        update(cluster) { work in
+            for kind in work.queued where !work.isUrgent {
+                jobs.continuation.yield((Job(cluster: cluster, kind: kind), true))
+            }
+            work.isUrgent = true
+            return false
+        }
+    }
+
+    /// Queues the cluster's first resolution, if that was deferred.
+    private func release(_ cluster: ObjectKey) {
         update(cluster) { work in
             if work.isDeferred { enqueue(Job(cluster: cluster, kind: .resolve(hasRunningRevision: true)), &work) }
             work.isDeferred = false
@@ -113,33 +134,42 @@ final class BackgroundResolver: RevisionResolver {
         }
     }
 
-    func forget(_ cluster: ObjectKey) { clusters.withLock { $0[cluster] = nil } }
+    func forget(_ cluster: ObjectKey) {
+        clusters.withLock { $0[cluster] = nil }
+        unrecorded.withLock { _ = $0.insert(cluster) }
+    }
 
     private func withWork<Value: Sendable>(of cluster: ObjectKey, _ body: (inout Work) -> Value) -> Value {
         clusters.withLock { body(&$0[cluster, default: Work()]) }
     }
 
     private func enqueue(_ job: Job, _ work: inout Work) {
-        if work.active.insert(job.kind).inserted { jobs.continuation.yield(job) }
+        guard work.active.insert(job.kind).inserted else { return }
+        work.queued.insert(job.kind)
+        jobs.continuation.yield((job, work.isUrgent))
     }
 
     // MARK: Working
 
     /// Works until it is cancelled.
     func run() async throws {
-        try await runTogether([performJobs, releaseDeferredJobs, retry])
+        try await runTogether([performJobs, releaseDeferredJobs, retry, writeRecords])
     }
 
     private func performJobs() async {
         // The clusters of one tenant, however slow, leave room for the others.
-        let permits = FairSemaphore(width: 12, clientWidth: 4, capacity: .max)
+        let usual = FairSemaphore(width: 12, clientWidth: 4, capacity: .max)
+        let urgent = FairSemaphore(width: 12, clientWidth: 4, capacity: .max)
         await withDiscardingTaskGroup { group in
-            for await job in jobs.stream {
+            for await (job, isUrgent) in jobs.stream {
+                let permits = isUrgent ? urgent : usual
                 group.addTask {
                     let tenant = TenantName(ofProject: job.cluster.namespace).rawValue
                     guard await permits.enter(tenant) else { return }
                     defer { permits.leave(tenant) }
-                    if !Task.isCancelled { await self.perform(job) }
+                    // An expedited job waits in both queues.
+                    let isFirst = self.clusters.withLock { $0[job.cluster]?.queued.remove(job.kind) != nil }
+                    if isFirst, !Task.isCancelled { await self.perform(job) }
                 }
             }
         }
@@ -148,7 +178,7 @@ final class BackgroundResolver: RevisionResolver {
     private func releaseDeferredJobs() async throws {
         try await time.sleep(for: Self.startPeriod)
         for await cluster in deferred.stream {
-            expedite(cluster)
+            release(cluster)
             try await time.sleep(for: Self.deferredInterval)
         }
     }
@@ -165,6 +195,28 @@ final class BackgroundResolver: RevisionResolver {
                     }
                     return false
                 }
+            }
+        }
+    }
+
+    /// The records are written at the pace of deferred work, so that they do not delay a change of the whole fleet.
+    private func writeRecords() async throws {
+        while true {
+            try await time.sleep(for: Self.retryInterval)
+            while let cluster = unrecorded.withLock({ $0.popFirst() }) {
+                let work = clusters.withLock { $0[cluster] }
+                let kind = Job.Kind.resolve(hasRunningRevision: true)
+                do {
+                    if let input = work?.inputs[kind], let outcome = work?.outcomes[kind] {
+                        try await records?.save(outcome, of: input)
+                    } else if work == nil {
+                        try await records?.remove(of: cluster)
+                    }
+                } catch {
+                    unrecorded.withLock { _ = $0.insert(cluster) }
+                    break
+                }
+                try await time.sleep(for: Self.deferredInterval)
             }
         }
     }
@@ -198,8 +250,13 @@ final class BackgroundResolver: RevisionResolver {
         let input = work?.inputs[job.kind]
         var outcome: HubResolver.Outcome?
         var failure: (any Error)?
+        var isNew = false
         do {
-            if let input { outcome = try await resolver.outcome(ofStored: input) }
+            if let input, work?.hasResolved == false { outcome = try? await records?.outcome(of: input) }
+            if let input, outcome == nil {
+                outcome = try await resolver.outcome(ofStored: input)
+                isNew = true
+            }
             if let revision = work?.revisions[job.kind] { _ = try await resolver.embedded(revision) }
         } catch {
             failure = error
@@ -212,6 +269,7 @@ final class BackgroundResolver: RevisionResolver {
             }
             return Self.record(outcome, failure, of: job.kind, in: &work)
         }
+        if isNew { unrecorded.withLock { _ = $0.insert(job.cluster) } }
     }
 
     /// Records the end of a job, and returns whether a reconcile would see a difference.

@@ -136,7 +136,23 @@ struct HubResolver: PlanningService {
 
     /// Returns whether the tags of an outcome still refer to the same images.
     func areCurrent(_ tags: [ResolutionRequest: EncodedResult], in project: String) async throws -> Bool {
-        try await fulfiller.results(of: Set(tags.keys), in: project) == tags
+        try await results(of: Set(tags.keys), in: project) == tags
+    }
+
+    /// Returns `nil` if the results are too large.
+    func results(
+        of tags: Set<ResolutionRequest>, in project: String
+    ) async throws -> [ResolutionRequest: EncodedResult]? {
+        try await fulfiller.results(of: tags, in: project)
+    }
+
+    /// Returns the outcome of an earlier resolution; `nil` if the registry has lost one of its layers.
+    func outcome(
+        recordedAs resolved: ResolvedRevision, of input: ResolutionInput, _ tags: [ResolutionRequest: EncodedResult]
+    ) async throws -> Outcome? {
+        let blobs = ClusterRevision(json: ["spec": resolved.spec]).layerContents
+        return try await hasAll(blobs, in: input.cluster.namespace)
+            ? outcome(.resolved(resolved), of: input, tags) : nil
     }
 
     // MARK: Importing

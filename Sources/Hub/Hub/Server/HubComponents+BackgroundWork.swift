@@ -1,7 +1,9 @@
 import APIServer
 import Alerts
 import Components
+import CorbelAPI
 import Daemon
+import Effects
 import EffectsLinux
 import History
 import HostRegistration
@@ -11,6 +13,7 @@ import Notifications
 import PKI
 import Provisioning
 import ResourceClient
+import ResourceStore
 
 extension HubComponents {
     /// Returns the services that work without a request, in the order in which they start.
@@ -38,6 +41,8 @@ extension HubComponents {
             patches: UpdatePatches(
                 patches, ownHost: environment.configuration.ownHost, client: client, time: time, logger: logger),
             resolver: resolver,
+            resolutions: ResolutionRecords(
+                store: store, resolver: resolver, release: environment.configuration.version),
             catalogs: CatalogSync(client: client, importer: importer, time: time, logger: logger),
             notifier: makeNotifier(),
             provision: {
@@ -60,6 +65,11 @@ extension HubComponents {
 
     private func makeHousekeeping() throws -> Housekeeping {
         let (time, logger) = (environment.time, environment.logger)
+        let hostKeys: @Sendable () async throws -> Void = {
+            try await runPeriodically(
+                to: "reconcile the claims on hosts' keys", every: .seconds(86_400), time: time, logger: logger,
+                HostKeyClaims(store: store, client: client).reconcile)
+        }
         return Housekeeping(
             monitor: heartbeats, collector: GarbageCollector(server: server, logger: logger),
             compactor: HistoryCompactor(store: store, time: time, logger: logger),
@@ -69,7 +79,8 @@ extension HubComponents {
             clientCertificates: ClientCertificateSigner(
                 ca: keys.nextCA ?? keys.ca, client: client, time: time, random: environment.random, logger: logger),
             revisions: RevisionSigner(
-                client: client, key: try keys.revisionSigner.verifier, time: time, logger: logger),
+                client: client, key: try keys.revisionSigner.verifier, time: time, logger: logger,
+                records: PrivateRecords(store: store, prefix: "/.signed-revisions/")),
             tenants: TenantController(
                 client: client, usage: TenantUsage(store: store, client: client, storage: quotas), time: time,
                 logger: logger),
@@ -78,12 +89,14 @@ extension HubComponents {
                     registry: registry, client: client, imageRetention: environment.configuration.imageRetention
                 ).run(time: time, logger: logger)
             },
-            archives: ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run,
             timelines: timeline.copyNotifications,
-            hostKeys: {
-                try await runPeriodically(
-                    to: "reconcile the claims on hosts' keys", every: .seconds(86_400), time: time, logger: logger,
-                    HostKeyClaims(store: store, client: client).reconcile)
+            scans: [
+                ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run,
+                HistoryArchiver(client: client, registry: registry, time: time, logger: logger).run, hostKeys,
+            ],
+            waitForHosts: {
+                let hosts = (try? await store.count(EdgeHost.definition, startingWith: "")) ?? 0
+                try await time.sleep(for: .seconds(hosts / 100))
             })
     }
 }

@@ -15,16 +15,26 @@ struct ArchiveChecker: Sendable {
     let time: any TimeSource
     let logger: Logger
 
-    /// Runs until it is cancelled.
+    /// Checks all snapshots every five minutes, or about a thousand in that time if there are more, until it is
+    /// cancelled.
     func run() async throws {
-        try await runPeriodically(to: "check archives", every: .seconds(300), time: time, logger: logger, checkAll)
+        var backlog = 0
+        try await runPeriodically(to: "check archives", every: .seconds(300), time: time, logger: logger) {
+            backlog -= 1000
+            if backlog <= 0 { backlog = try await checkAll() }
+        }
     }
 
-    func checkAll() async throws {
+    /// Returns the number of snapshots.
+    @discardableResult
+    func checkAll() async throws -> Int {
+        var count = 0
         let errors = ObjectErrors(of: "corbel-snapshots", client: client, time: time, logger: logger)
         try await client.forEachObject(of: EtcdSnapshot.groupKind, namespace: nil) { object in
             try await errors.isolating(object, to: "check the archive") { try await check(EtcdSnapshot(object)) }
+            count += 1
         }
+        return count
     }
 
     private func check(_ snapshot: EtcdSnapshot) async throws {

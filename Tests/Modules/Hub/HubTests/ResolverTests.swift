@@ -7,6 +7,7 @@ import HostRegistration
 import Packs
 import Provisioning
 import Registry
+import ResourceStore
 import Revisions
 import TestSupport
 import Testing
@@ -53,11 +54,48 @@ struct ResolverTests {
                 changed.cluster.labels = ["region": "north"]
                 _ = background.resolve(changed)
                 #expect(await wakes.next()?.name == "shop-202")
-                await clock.advance(by: BackgroundResolver.startPeriod, withSleepers: 2)
+                await clock.advance(by: BackgroundResolver.startPeriod, withSleepers: 3)
                 #expect(await wakes.next()?.name == "shop-200")
                 #expect(background.resolve(inputs[201]) == .pending([]))
-                await clock.advance(by: BackgroundResolver.deferredInterval, withSleepers: 2)
+                await clock.advance(by: BackgroundResolver.deferredInterval, withSleepers: 3)
                 #expect(await wakes.next()?.name == "shop-201")
+                group.cancelAll()
+            }
+        }
+    }
+
+    @Test("A recorded outcome serves the same input and release, and has no secret values")
+    func recordsOutcomes() async throws {
+        try await ScratchDirectory.with { directory in
+            let store = MemoryStore()
+            let resolver = resolver(in: directory)
+            let records = ResolutionRecords(store: store, resolver: resolver, release: "1")
+            var resolved = ResolvedRevision(spec: ["clusterName": "shop"])
+            resolved.layerSecrets = ["till": ["generated-1": "password"]]
+            let outcome = HubResolver.Outcome(resolution: .resolved(resolved))
+            var input = input("shop")
+            try await records.save(outcome, of: input)
+            #expect(try await store.count("/") == 0, "the value is not stored yet")
+            input.secrets = [Secret(namespace: "default", name: ObjectName.layerSecret("till", of: "shop"))]
+            input.secrets[0].encodedData = ["generated-1": Base64.encode(Array("password".utf8)), "old": ""]
+            try await records.save(outcome, of: input)
+            let text = String(repairing: try await store.list("/").entries.flatMap(\.value))
+            #expect(text.contains("generated-1") && !text.contains("password"))
+            #expect(
+                try await ResolutionRecords(store: store, resolver: resolver, release: "2").outcome(of: input) == nil)
+            var changed = input
+            changed.cluster.labels = ["region": "north"]
+            #expect(try await records.outcome(of: changed) == nil)
+            // The input has no profiles, so resolving it would fail.
+            let background = BackgroundResolver(resolver, records: records, time: clock)
+            _ = background.resolve(input)
+            try await withThrowingTaskGroup { group in
+                group.addTask { try await background.run() }
+                for await _ in background.wakes { break }
+                #expect(background.resolve(input) == outcome.resolution)
+                background.forget(input.cluster.key)
+                await clock.advance(by: .seconds(15), withSleepers: 3)
+                try await until { try await store.count("/") == 0 }
                 group.cancelAll()
             }
         }
