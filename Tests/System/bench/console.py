@@ -1,8 +1,9 @@
 """How long the console takes to serve its pages for a large fleet. `make bench-console` runs it.
 
 A hub gets clusters of three hosts. No agent runs: this script writes the status that hosts and sites would report, and
-the hub's own controllers claim the hosts and create the revisions and updates. The script then follows the links from
-`/`, and times one page of each kind, so a new page is measured as soon as another links to it.
+the hub's own controllers claim the hosts and create the revisions and updates. `history.py` adds a past. The script
+then follows the links from `/`, and times one page of each kind, so a new page is measured as soon as another links to
+it.
 """
 
 import argparse
@@ -25,7 +26,8 @@ import threading
 import time
 import urllib.parse
 
-from .rehearsal import manifest, profile, wait
+from . import history
+from .rehearsal import documents, manifest, profile, wait
 
 PORT = 17443
 API = "/apis/corbel.dev/v1alpha1"
@@ -54,7 +56,7 @@ class Hub:
         ]
         with tempfile.TemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as self.process:
             try:
-                wait("the hub to respond", self.responds, seconds=60)
+                wait("the hub to respond", self.responds, seconds=180)
                 yield
             finally:
                 self.process.terminate()
@@ -236,6 +238,19 @@ class Site:
         return self.cluster
 
 
+def sample_plan(hub: Hub, cluster: str, project: str, objects: list[dict]) -> dict:
+    """Returns the plan and the forecast of an upgrade of a cluster's OS. `objects` are its packs and its profile."""
+    changed = documents(objects).replace("system:1.0.0@sha256:0", "system:1.0.1@sha256:1").replace(": 110", ": 115")
+    options = ["--rehearse", "-f", "-", "-o", "json", "-n", project, "--kubeconfig", hub.directory / "admin.kubeconfig"]
+    done = subprocess.run([hub.corbel, "plan", cluster, *options], input=changed, capture_output=True, text=True)
+    if not done.stdout:
+        raise SystemExit(f"corbel plan has failed:\n{done.stderr[-2000:]}")
+    plan = json.loads(done.stdout)["clusters"][0]
+    plan["forecast"]["findings"] = []
+    stored = ("cluster", "title", "impact", "layers", "variables", "hosts", "warnings", "irreversible", "forecast")
+    return {key: plan[key] for key in stored}
+
+
 def fill(hub: Hub, clusters: int, project_count: int) -> None:
     projects = [f"chain-{number}" for number in range(1, project_count + 1)]
     for project in projects:
@@ -307,11 +322,19 @@ def main() -> None:
     parser.add_argument("--clusters", type=int, default=5000, help="the size of the fleet; each has three hosts")
     parser.add_argument("--projects", type=int, default=10, help="the number of projects that share the clusters")
     parser.add_argument("--runs", type=int, default=11, help="the number of requests for each page")
+    parser.add_argument("--directory", help="where to keep the fleet for later runs")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bench-") as directory:
-        hub = Hub(options.corbel, pathlib.Path(directory) / "hub")
+        hub = Hub(options.corbel, pathlib.Path(options.directory or directory) / "hub")
+        if not hub.directory.exists():
+            with hub.serving():
+                fill(hub, options.clusters, options.projects)
+                sample = sample_plan(hub, f"shop-{options.projects}", "chain-1", profile(max_pods=110))
+            history.add(history.SQLite(hub.directory), sample)
         with hub.serving():
-            fill(hub, options.clusters, options.projects)
+            print("waiting for the work that follows a start", file=sys.stderr, flush=True)
+            time.sleep(history.start_seconds(3 * options.clusters))
+            hub.settle()
             # The hub has closed this thread's idle connection by now.
             hub.local.connection = None
             pages = crawl(hub)

@@ -2,10 +2,13 @@
 
 The program in `fleet/` plays hosts that speak the agent's protocol over TLS, each with its own certificate and
 connection. Provisioning and the pivot are left out: the administrator writes the status of a healthy site that has
-pivoted, and the hub's controllers claim its hosts and create its revision. See docs/development/benchmarks.md.
+pivoted, and the hub's controllers claim its hosts and create its revision. `history.py` adds a past. See
+docs/development/benchmarks.md.
 """
 
 import argparse
+import collections
+import concurrent.futures
 import contextlib
 import json
 import math
@@ -19,7 +22,7 @@ import threading
 import time
 
 from .console import API
-from .fleet_population import PROJECTS, Population, profile
+from .fleet_population import PROJECTS, Population, Site, profile
 from .fleet_processes import (
     HOSTS_PER_PROCESS,
     Administrator,
@@ -32,15 +35,16 @@ from .fleet_processes import (
     follow,
     note,
 )
+from .rehearsal import manifest
 
 # The format of each column, and its aim for 15,000 hosts at one hub.
 COLUMNS = {
     "idle CPU": ("{:.3f} cores", 0.15),
-    "memory/host": ("{:.1f} kB", 50),
+    "memory/host": ("{:.1f} kB", None),
     "connection": ("{:.1f} kB", None),
     "site/day": ("{:.2f} MB", 1),
     "logs": ("{:,.0f} ms", 1000),
-    "reconnect": ("{:.1f} s", 25),
+    "reconnect": ("{:.1f} s", None),
     "reads p99": ("{:,.0f} ms", 250),
 }
 
@@ -61,7 +65,8 @@ class Watch(contextlib.AbstractContextManager):
     def __init__(self, api: Administrator, plural: str, condition=lambda _: True):
         self.api, self.path, self.condition = api, f"{API}/{plural}", condition
         self.version = api.call("GET", f"{self.path}?limit=1")["metadata"]["resourceVersion"]
-        self.names, self.error, self.is_open = set(), None, True
+        # When each object first met the condition.
+        self.names, self.error, self.is_open = {}, None, True
         threading.Thread(target=self.run, daemon=True).start()
 
     def __exit__(self, *_) -> None:
@@ -89,7 +94,7 @@ class Watch(contextlib.AbstractContextManager):
         metadata = event["object"]["metadata"]
         self.version = metadata["resourceVersion"]
         if event["type"] != "BOOKMARK" and self.condition(event["object"]):
-            self.names.add(metadata["name"])
+            self.names.setdefault(metadata["name"], time.monotonic())
 
 
 def is_not_reachable(host: dict) -> bool:
@@ -129,6 +134,7 @@ class Measurement:
         with self.counting("a first connection", self.size):
             seconds = self.generators.play(self.servers, self.hosts)
         self.report(f"{self.size / seconds:,.0f} first connections a second")
+        self.servers.finish_start(self.size, lambda: self.generators.counts()["jobs"])
         idle = self.idle()
         memory = self.servers.memory()
         self.report(f"{memory / 1e6:,.0f} MB; {unconnected / 1e6:,.0f} MB unconnected, {empty / 1e6:,.0f} MB empty")
@@ -183,6 +189,7 @@ class Measurement:
         with self.counting("a host's share of a restart", self.size):
             hub.kill()
             hub.start()
+            self.servers.started = time.monotonic()
             self.report(f"the hub listens {time.monotonic() - killed:.1f} s after it was killed")
             return self.reconnect(hub, counts, time.monotonic())
 
@@ -226,25 +233,68 @@ class Measurement:
         return {"reconnect": seconds, "reads p99": times[math.ceil(0.99 * len(times)) - 1]}
 
     def change_profile(self) -> None:
-        self.servers.settle(self.size, lambda: self.generators.counts()["jobs"])
+        """Changes the profile of every project, and starts a rollout in each as soon as all updates exist."""
+        self.servers.finish_start(self.size, lambda: self.generators.counts()["jobs"])
         api, clusters, spec = self.servers.hubs[0].api, self.size // 3, profile(max_pods=120)[-1]["spec"]
-        if api.call("GET", f"{API}/clusterupdates?limit=1")["items"]:
-            raise SystemExit("the fleet has updates before its profile changes; use a new --directory for this program")
-        opened = self.generators.counts()["sessions opened"]
-        with Watch(api, "clusterupdates") as updates:
+        opened, updates = self.generators.counts()["sessions opened"], {}
+
+        def record(update: dict) -> bool:
+            if update.get("status", {}).get("phase") != "Superseded":
+                updates[update["spec"]["clusterName"]] = update
+            return "forecast" in update["spec"]
+
+        def approved() -> int:
+            return sum("approval" in update["spec"] for update in list(updates.values()))
+
+        with Watch(api, "clusterupdates", record) as forecasts, concurrent.futures.ThreadPoolExecutor() as pool:
             began = time.monotonic()
             for project in PROJECTS:
                 api.call("PATCH", f"{API}/namespaces/{project}/clusterprofiles/shop", {"spec": spec})
-            follow("pending updates", clusters, updates.count)
-        self.report(
-            f"{clusters:,} clusters have their pending update {time.monotonic() - began:.1f} s after a profile "
-            "change (aim for 5,000: 60 s)"
-        )
-        follow("sites with their update", clusters, lambda: self.generators.counts()["sites with an update"])
-        self.report(f"all sites have read their update after {time.monotonic() - began:.1f} s")
+            urgent = [pool.submit(self.change_cluster, clusters - 1, updates)]
+            follow("pending updates", clusters, lambda: len(updates))
+            self.report(
+                f"{clusters:,} clusters have their update {time.monotonic() - began:.1f} s after a profile change"
+            )
+            for first, project in enumerate(PROJECTS):
+                # A rollout starts with the sites that its author trusts, wherever they are in the hub's order.
+                own = [
+                    updates[f"shop-{number}"]["metadata"]["name"] for number in range(first, clusters, len(PROJECTS))
+                ]
+                random.Random(0).shuffle(own)
+                api.call(
+                    "POST",
+                    f"{API}/namespaces/{project}/fleetrollouts",
+                    manifest("FleetRollout", "all", {"updates": own}),
+                )
+            urgent.append(pool.submit(self.change_cluster, clusters - 2, updates))
+            waves = None
+            deadline = began + self.options.forecast_seconds
+            while time.monotonic() < deadline and (waves is None or forecasts.count() < clusters):
+                if waves is None and approved() >= len(PROJECTS):
+                    waves = time.monotonic() - began
+                    self.report(f"the first wave of every project is approved after {waves:.1f} s (aim: 120 s)")
+                time.sleep(0.2)
+            self.report(
+                f"{forecasts.count():,} forecasts and {approved()} approvals after {time.monotonic() - began:.1f} s"
+            )
+            for moment, seconds in zip(("at once", "when all updates exist"), urgent):
+                self.report(f"an urgent change {moment} has its forecast after {seconds.result()} (aim: 10 s)")
+        endings = collections.Counter(update["spec"].get("forecast", {}).get("ending") for update in updates.values())
+        self.report(f"forecasts by their ending: {dict(endings)}; {self.servers.memory() / 1e6:,.0f} MB in use")
         counts = self.generators.counts()
         if lost := counts["sessions opened"] - opened + self.size - counts["sessions"]:
             raise SystemExit(f"{lost:,} sessions have ended while the hub was busy")
+
+    def change_cluster(self, number: int, updates: dict) -> str:
+        """Returns how long a change of one cluster takes to get a forecast. `updates` follows that of each cluster."""
+        site, began = Site(self.servers.hubs[0].api, number), time.monotonic()
+        site.hub.call("PATCH", site.path, {"spec": {"variables": {"network": "urgent"}}})
+        while time.monotonic() < began + self.options.forecast_seconds:
+            spec = updates.get(site.name, {}).get("spec", {})
+            if "forecast" in spec and spec["plan"]["variables"]:
+                return f"{time.monotonic() - began:.1f} s"
+            time.sleep(0.1)
+        return f"more than {self.options.forecast_seconds} s"
 
 
 def start(servers: Servers, hosts: int) -> int:
@@ -277,13 +327,16 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--hubs", type=int, default=1, help="the number of hubs; more than one share an etcd")
     parser.add_argument("--no-sites", dest="sites", action="store_false", help="play only unclaimed hosts")
     parser.add_argument("--directory", help="where to keep the fleet for later runs, and the logs")
-    parser.add_argument("--periods", type=int, default=2, help="for how many heartbeat intervals the fleet is idle")
+    parser.add_argument("--periods", type=int, default=4, help="for how many heartbeat intervals the fleet is idle")
     parser.add_argument(
         "--observe",
         type=int,
         default=90,
         metavar="SECONDS",
         help="for how long hosts are watched after one of several hubs was killed",
+    )
+    parser.add_argument(
+        "--forecast-seconds", type=int, default=900, help="how long to wait for the forecasts of a change"
     )
     options = parser.parse_args()
     if min(*options.hosts, options.hubs, options.periods) < 1:

@@ -6,15 +6,23 @@ import pathlib
 import shutil
 import subprocess
 
-from . import console, rehearsal
+from . import console, history, rehearsal
 from .console import API
 from .fleet_processes import Administrator, Generators, Servers, follow, note
 from .rehearsal import documents, manifest
 
 PROJECTS = [f"chain-{number}" for number in range(1, 11)]
+POD = {
+    "metadata": {"labels": {"app": "till"}},
+    "spec": {"containers": [{"name": "till", "image": "{{ .Values.image }}"}]},
+}
+TILL = manifest(
+    "Deployment", "till", {"replicas": 2, "selector": {"matchLabels": {"app": "till"}}, "template": POD}, "apps/v1"
+)
 CHART = {
     "Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}",
-    "values.yaml": "services: [scanner, printer, payments, stock]",
+    "values.yaml": "{image: 'till:1', services: [scanner, printer, payments, stock]}",
+    "templates/till.yaml": documents([TILL]),
     "templates/services.yaml": "{{ range .Values.services }}\n---\n"
     + documents(
         [
@@ -32,9 +40,10 @@ CHART = {
 
 
 def profile(max_pods: int) -> list[dict]:
-    """Returns the packs and the profile of `rehearsal.py`, with one more layer for CHART."""
+    """Returns the packs and the profile of `rehearsal.py`, and a layer for CHART whose image follows `max_pods`."""
     *packs, shop = rehearsal.profile(max_pods)
-    shop["spec"]["layers"].append({"name": "till", "type": "addon", "pack": {"name": "till", "version": "1.0.0"}})
+    pack = {"name": "till", "version": "1.0.0"}
+    shop["spec"]["layers"].append({"name": "till", "type": "addon", "pack": pack, "values": f"image: till:{max_pods}"})
     return [*packs, shop]
 
 
@@ -107,11 +116,7 @@ class Population:
 
     def hosts(self, size: int) -> list[dict]:
         sites = (Site(None, number) for number in range(size // 3 + 1))
-        hosts = [host for site in sites for host in site.identities(self.options.sites)][:size]
-        if self.options.sites:
-            return hosts
-        # The approval of a key reads all hosts of its project.
-        return [host | {"project": f"stock-{index // 100}"} for index, host in enumerate(hosts)]
+        return [host for site in sites for host in site.identities(self.options.sites)][:size]
 
     def servers(self, size: int) -> Servers:
         """Returns servers on a copy of a fleet, since measuring changes it."""
@@ -136,7 +141,22 @@ class Population:
                 self.add_hosts(servers, partial / "keys", self.hosts(size))
             else:
                 self.add_projects(leader.api)
+            if size and self.options.sites:
+                self.age(servers, size)
         partial.rename(self.directory / str(size))
+
+    def age(self, servers: Servers, size: int) -> None:
+        sample = console.sample_plan(servers.hubs[0].api, "shop-0", PROJECTS[0], profile(max_pods=110))
+        servers.stop_hubs()
+        note("adding the past")
+        history.add(servers.store(), sample)
+        # The hub signs the revisions, and does whatever it would have done during that month.
+        servers.start_hubs(1)
+        servers.finish_start(size)
+        servers.stop_hubs()
+        for title, prefix in (("objects", "/default/"), ("private records", "/.")):
+            share = history.kilobytes(servers.store(), prefix) / (size / 3)
+            print(f"{size:,} hosts: {share:.1f} kB of {title} for each site", flush=True)
 
     def add_projects(self, api: Administrator) -> None:
         chart = self.directory / "till"
@@ -164,8 +184,6 @@ class Population:
                 api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
 
     def add_hosts(self, servers: Servers, keys: pathlib.Path, hosts: list[dict]) -> None:
-        for project in {host["project"] for host in hosts}:
-            create_project(servers.hubs[0].api, project)
         with Generators(self.options.generator, keys) as generators:
             generators.start("register", servers.hubs, hosts)
             follow("registered hosts", len(hosts), lambda: generators.counts()["registered"])

@@ -13,7 +13,7 @@ import time
 
 from ..support import hub as conformance
 from ..support import seaweedfs
-from . import console
+from . import console, history
 from .rehearsal import wait
 
 ETCD, ETCD_PEER, FIRST_BUCKET_PORT = "127.0.0.1:17379", "127.0.0.1:17380", 17390
@@ -110,7 +110,7 @@ class Servers(contextlib.ExitStack):
         super().__init__()
         self.corbel, self.directory, self.count, self.options = corbel, directory, count, options
         self.hubs: list[Hub] = []
-        self.etcd = None
+        self.etcd = self.started = None
 
     def start_leader(self) -> Hub:
         self.directory.mkdir(exist_ok=True)
@@ -118,7 +118,7 @@ class Servers(contextlib.ExitStack):
             self.start_etcd()
             # Only its log tells which hub holds the lease.
             self.options = [*self.options, "--store", f"etcd://{ETCD}", "--log-level", "info"]
-        self.callback(lambda: stop([hub.process for hub in self.hubs if hub.process]))
+        self.callback(self.stop_hubs)
         self.start_hubs(1)
         return self.leader()
 
@@ -127,6 +127,22 @@ class Servers(contextlib.ExitStack):
             options = [*self.options, *(f"--recovery-key={first.data}/pki/recovery.key" for first in self.hubs[:1])]
             self.hubs.append(Hub(self.corbel, self.directory / f"hub-{index + 1}", options, console.PORT + index))
             self.hubs[-1].start()
+        self.started = time.monotonic()
+
+    def stop_hubs(self) -> None:
+        stop([hub.process for hub in self.hubs if hub.process])
+        self.hubs = []
+
+    def store(self):
+        """Returns the store, for use while no hub runs."""
+        return history.Etcd(ETCD, "/corbel") if self.etcd else history.SQLite(self.directory)
+
+    def finish_start(self, hosts: int, jobs=lambda: 0) -> None:
+        """Waits until the hubs have also done the work that they defer after a start."""
+        seconds = max(0, self.started + history.start_seconds(hosts) - time.monotonic())
+        note(f"waiting {seconds:.0f} s for the work that follows a start")
+        time.sleep(seconds)
+        self.settle(hosts, jobs)
 
     def start_etcd(self) -> None:
         url, peer = f"http://{ETCD}", f"http://{ETCD_PEER}"
@@ -175,15 +191,15 @@ class Servers(contextlib.ExitStack):
 
     def settle(self, hosts: int, jobs=lambda: 0) -> None:
         """Waits until the hosts have no jobs left, and the hubs use little more CPU time than heartbeats may."""
-        for attempt in range(1, 181):
+        for attempt in range(1, 901):
             before = sum(cpu_seconds(hub.process) for hub in self.hubs)
             time.sleep(2)
             cores = (sum(cpu_seconds(hub.process) for hub in self.hubs) - before) / 2
             if jobs() == 0 and cores < 0.05 + hosts / 100_000:
                 return
-            if attempt % 3 == 0:
+            if attempt % 10 == 0:
                 note(f"settling: the hubs use {cores:.2f} cores, the hosts have {jobs():,} jobs")
-        print("the hubs have not settled within six minutes; continuing", flush=True)
+        print("the hubs have not settled within half an hour; continuing", flush=True)
 
 
 class Generators(contextlib.ExitStack):

@@ -91,7 +91,7 @@ func (h *host) receive(c *connection, m message) {
 	case "host":
 		h.receiveInstructions(c, m)
 	case "dryRun":
-		go func() { statistics.failed(performDryRun(c.client, m.ID)) }()
+		go func() { statistics.failed(h.performDryRun(c.client, m.ID)) }()
 	}
 }
 
@@ -141,6 +141,9 @@ func (h *host) sendHeartbeats(c *connection, interval time.Duration) {
 		return
 	}
 	h.backoff.failures.Store(0)
+	if randomPart(statusPeriod) < interval {
+		statistics.failed(uploadUsage(c.client))
+	}
 	if h.IsLeader && h.Cluster != "" && randomPart(statusPeriod) < interval {
 		statistics.failed(h.reportStatus(c.client))
 	}

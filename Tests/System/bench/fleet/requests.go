@@ -2,7 +2,6 @@ package main
 
 import (
 	"math/rand"
-	"net/http"
 	"strings"
 	"time"
 )
@@ -10,7 +9,10 @@ import (
 func (h *host) reportInventory(hub client) error {
 	status := document{
 		"agentVersion": "0.1.0", "bootID": "00000000-0000-4000-8000-000000000000",
-		"agentCapabilities": []string{"AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests", "DisruptionRequests"},
+		"agentCapabilities": []string{
+			"AgentImages", "PodSecurity", "ReservedNamespace", "ImageDigests", "DisruptionRequests", "NetplanKeys",
+			"PoolSettings", "Convergence", "Renumbering", "HostRemovalHooks", "VolumeBackups",
+		},
 		"os":        document{"slot": "A", "version": "1.0.0", "digest": "sha256:" + strings.Repeat("0", 64)},
 		"inventory": document{"processors": 16, "memoryBytes": 64 << 30, "slotBytes": 8 << 30, "imageRoomBytes": 80 << 30},
 	}
@@ -22,7 +24,7 @@ func (h *host) reportInventory(hub client) error {
 	return err
 }
 
-// statusPeriod is the mean time between two changes of a site's status.
+// statusPeriod is the mean time between two changes of a site's status, and between two uploads of a host's usage.
 const statusPeriod = time.Hour
 
 // reportStatus reports that another host leads the site's datastore.
@@ -30,6 +32,16 @@ func (h *host) reportStatus(hub client) error {
 	leader := h.Cluster + "-" + string(rune('a'+rand.Intn(3)))
 	path := h.path("edgeclusters", h.Cluster, "status") + "?fieldManager=corbel-agent"
 	return hub.call("PATCH", path, document{"status": document{"datastoreLeader": leader}}, nil)
+}
+
+// uploadUsage sends the six periods of the last hour.
+func uploadUsage(hub client) error {
+	samples := make([]byte, 3*6)
+	for index := range samples {
+		samples[index] = byte(rand.Intn(101))
+	}
+	usage := document{"start": time.Now().Add(-time.Hour).UTC().Format(time.RFC3339), "samples": samples}
+	return hub.call("POST", registrationPath+"history", document{"usage": usage}, nil)
 }
 
 // readInstructions follows a change of the EdgeHost.
@@ -85,26 +97,4 @@ func (h *host) linkedObjects(cluster object) map[key]string {
 
 func sendLogs(hub client, id string) error {
 	return hub.call("POST", registrationPath+"response", document{"id": id, "text": "nothing has happened\n"}, nil)
-}
-
-// performDryRun accepts every object and reports no workloads, unless another host of the site was first.
-func performDryRun(hub client, id string) error {
-	const path = "/dry-runs/v1alpha1/exchange"
-	var claim struct {
-		Objects   []struct{}
-		Workloads bool
-	}
-	switch err := hub.call("POST", path, document{"id": id}, &claim); {
-	case hasStatus(err, http.StatusConflict):
-		return nil
-	case err != nil:
-		return err
-	case claim.Workloads:
-		return hub.call("POST", path, document{"id": id, "workloads": document{"objects": []any{}}}, nil)
-	}
-	verdicts := make([]bool, len(claim.Objects))
-	for index := range verdicts {
-		verdicts[index] = true
-	}
-	return hub.call("POST", path, document{"id": id, "verdicts": verdicts}, nil)
 }
