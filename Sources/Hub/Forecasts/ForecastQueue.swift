@@ -12,6 +12,8 @@ struct ForecastQueue {
     }
 
     private struct Lane {
+        let project: String
+        var isPreferred = false
         var keys: ArraySlice<ObjectKey> = []
         /// The number of updates that have arrived since the lane was last empty.
         var arrivals = 0
@@ -97,19 +99,34 @@ struct ForecastQueue {
         parked += 1
     }
 
-    /// Returns how many updates a job's lane has had. Very many lanes count as one.
-    func size(of job: Job) -> Int { lanes.count > Self.limits.all ? .max : lanes[job.lane]?.arrivals ?? 0 }
+    /// Counts a job as active again, even beyond the limits, so that no more start while it waits for a rehearsal.
+    mutating func resume(_ job: Job) {
+        guard running[job.key]?.isParked == true else { return }
+        running[job.key]?.isParked = false
+        lanes[job.lane]?.active += 1
+        parked -= 1
+    }
+
+    /// Returns how many updates a job's lane has had. If the updates of a change differ in their titles, a project has
+    /// very many lanes, and those count as one.
+    func size(of job: Job) -> Int {
+        guard let lane = lanes[job.lane] else { return 0 }
+        let isOneOfMany = lanes.values.count { $0.project == lane.project } > Self.limits.all
+        return isOneOfMany && !lane.isPreferred ? .max : lane.arrivals
+    }
 
     enum Ending { case done, rejected, postponed }
 
     mutating func finish(_ job: Job, _ ending: Ending, uptime: Duration) {
+        resume(job)
         guard let progress = running.removeValue(forKey: job.key) else { return }
         lanes[job.lane]?.started -= 1
-        if progress.isParked { parked -= 1 } else { lanes[job.lane]?.active -= 1 }
+        lanes[job.lane]?.active -= 1
         if ending == .rejected {
             rejected.insert(job.key)
         } else if progress.isRequested || ending == .postponed {
             add(job, uptime: uptime)
+            lanes[job.lane]?.arrivals -= 1
         }
         removeIfIdle(job.lane)
     }
@@ -126,10 +143,11 @@ struct ForecastQueue {
         guard waiting[key] == false else { return }
         waiting[key] = true
         append(key, to: lane)
+        lanes[lane]?.isPreferred = true
     }
 
     private mutating func append(_ key: ObjectKey, to lane: String) {
-        lanes[lane, default: Lane()].keys.append(key)
+        lanes[lane, default: Lane(project: key.namespace)].keys.append(key)
         lanes[lane]?.arrivals += 1
     }
 

@@ -107,7 +107,8 @@ public final class ForecastService: Sendable {
     private func fromSite<Value: Sendable>(
         of job: ForecastQueue.Job, _ request: () async throws -> Value
     ) async throws -> Value {
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        defer { updateQueue { $0.resume(job) } }
+        return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { [self] in
                 try await time.sleep(for: Self.slowSite)
                 updateQueue { $0.park(job) }

@@ -35,6 +35,9 @@ public struct HistoryArchiver: Sendable {
         try await archiveAll(UsageHistory.self) { _ in true }
         try await archiveAll(Timeline.self) { _ in true }
         try await archiveAll(ClusterUpdate.self) { update in
+            // People look at an update soon after its end. A site's clock may be ahead.
+            let end = update.conditions.compactMap(\.lastTransitionTime).max()
+            if let end, (Duration.zero ... .seconds(86_400)).contains(time.now - end) { return false }
             // The site, or another hub, may still compare its copy with this one.
             let cluster = try await client.find(EdgeCluster.self, namespace: update.namespace, name: update.clusterName)
             return !update.isRestored && cluster?.hubMayAct == true
@@ -62,6 +65,10 @@ public struct HistoryArchiver: Sendable {
         let now = time.now
         guard var abridged = object.abridged(at: now) else { return }
         var whole = try await registry.completed(object, now: now)
+        // A registry may be incomplete while it is copied or repaired. After a week, the archive counts as lost.
+        if let digest = whole.archiveDigest, object.abridged(at: now - .seconds(7 * 86_400)) == nil {
+            throw StatusError(.notFound, "the registry cannot read its archive \(digest)")
+        }
         whole.json["metadata"] = ["namespace": .string(object.namespace), "name": .string(object.name)]
         let blob = try await registry.writeBlob(whole.json.encoded, as: .bytes, in: .content(of: object.namespace))
         abridged.archiveDigest = blob.digest.description

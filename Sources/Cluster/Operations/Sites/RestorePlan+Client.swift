@@ -12,10 +12,7 @@ extension RestorePlan {
         _ options: RestoreOptions, for cluster: EdgeCluster, with client: any ResourceClient, now: Timestamp
     ) async throws -> RestorePlan {
         let namespace = cluster.namespace
-        var hosts = try await client.list(EdgeHost.self, namespace: namespace, with: .cluster, cluster.name)
-        let named = cluster.listedHostKeys.map(\.name) + options.lostHosts + options.replacements.values
-        let others = Set(named).subtracting(hosts.map(\.name)).sorted()
-        hosts += try await client.find(EdgeHost.self, namespace: namespace, names: others)
+        let hosts = try await client.hosts(of: cluster, and: options.lostHosts + options.replacements.values)
         let plan = try RestorePlan(
             options, for: cluster, hosts: hosts,
             snapshots: try await client.list(EtcdSnapshot.self, namespace: namespace, ofCluster: cluster.name),

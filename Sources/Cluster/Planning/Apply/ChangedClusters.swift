@@ -75,10 +75,7 @@ public struct ChangedClusters: Sendable {
             let namespaces = Set(revisions.keys.map(\.namespace))
             return try await PlanSnapshot(client, planning: planning, namespaces: namespaces, applied: [])
         }
-        var originals: [EdgeCluster] = []
-        for key in revisions.keys {
-            originals += try await client.find(EdgeCluster.self, namespace: key.namespace, names: [key.name])
-        }
+        let originals = try await AffectedClusters.clusters(revisions.keys, client)
         return try await PlanSnapshot(client, planning: planning, originals: originals, applied: [])
     }
 

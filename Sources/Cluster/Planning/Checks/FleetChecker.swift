@@ -21,9 +21,10 @@ public struct FleetChecker: Sendable {
     ///   - namespace: `nil` for all namespaces.
     /// - Throws: `UserFacingError` if the named cluster does not exist.
     public func clusters(named name: String?, in namespace: String?) async throws -> [CheckGroup] {
-        let hosts = Dictionary(grouping: try await client.list(EdgeHost.self, namespace: namespace), by: \.namespace)
-        let clusters = try await client.list(EdgeCluster.self, namespace: namespace)
-        let snapshots = Dictionary(grouping: try await client.list(EtcdSnapshot.self, namespace: namespace)) {
+        let found = try await objects(ofCluster: name, in: namespace)
+        let clusters = found.clusters
+        let hosts = Dictionary(grouping: found.hosts, by: \.namespace)
+        let snapshots = Dictionary(grouping: found.snapshots) {
             EdgeCluster.key(namespace: $0.namespace, name: $0.clusterName)
         }
         var groups: [CheckGroup] = []
@@ -39,6 +40,25 @@ public struct FleetChecker: Sendable {
         }
         guard !groups.isEmpty else { throw UserFacingError.noCluster(name, in: namespace ?? "") }
         return groups
+    }
+
+    private func objects(
+        ofCluster name: String?, in namespace: String?
+    ) async throws -> (clusters: [EdgeCluster], hosts: [EdgeHost], snapshots: [EtcdSnapshot]) {
+        guard let name, let namespace else {
+            return (
+                try await client.list(EdgeCluster.self, namespace: namespace),
+                try await client.list(EdgeHost.self, namespace: namespace),
+                try await client.list(EtcdSnapshot.self, namespace: namespace)
+            )
+        }
+        guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name) else {
+            return ([], [], [])
+        }
+        return (
+            [cluster], try await client.hosts(of: cluster),
+            try await client.list(EtcdSnapshot.self, namespace: namespace, ofCluster: name)
+        )
     }
 
     private func unpinnedImages(of cluster: EdgeCluster) async throws -> [CheckResult] {

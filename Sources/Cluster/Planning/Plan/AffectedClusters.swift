@@ -11,26 +11,36 @@ enum AffectedClusters {
     static func of(_ objects: [Unstructured], _ client: any ResourceClient) async throws -> [EdgeCluster]? {
         let isShared = objects.contains { $0.hasKind(ClusterProfile.groupKind) || $0.hasKind(Pack.groupKind) }
         guard !isShared, objects.count <= limit else { return nil }
-        var clusters: [EdgeCluster] = []
+        var keys: Set<ObjectKey> = []
         for object in objects {
             let namespace = object.namespace
             let name = object.name
+            var users: [EdgeCluster] = []
             var hosts: [EdgeHost] = []
-            var names: [String] = []
             switch object.groupKind {
-            case EdgeCluster.groupKind: names = [name]
+            case EdgeCluster.groupKind: keys.insert(object.key)
             case EdgeHost.groupKind:
-                clusters += try await client.list(EdgeCluster.self, namespace: namespace, with: .host, name)
+                users = try await client.list(EdgeCluster.self, namespace: namespace, with: .host, name)
                 hosts = try await client.find(EdgeHost.self, namespace: namespace, names: [name])
             case Secret.groupKind:
-                clusters += try await client.list(EdgeCluster.self, namespace: namespace, with: .secret, name)
+                // A registry's credentials decide whether packs can be imported.
+                let registries = try await client.list(PackRegistry.self, namespace: namespace)
+                if registries.contains(where: { $0.secretName == name }) { return nil }
+                users = try await client.list(EdgeCluster.self, namespace: namespace, with: .secret, name)
                 hosts = try await client.list(EdgeHost.self, namespace: namespace, with: .secret, name)
             default: continue
             }
-            names += Set(hosts.compactMap(\.consumerCluster))
-            guard clusters.count + names.count <= limit else { return nil }
-            clusters += try await client.find(EdgeCluster.self, namespace: namespace, names: names)
+            let names = users.map(\.name) + hosts.compactMap(\.consumerCluster)
+            keys.formUnion(names.map { EdgeCluster.key(namespace: namespace, name: $0) })
+            guard keys.count <= limit else { return nil }
         }
+        return try await clusters(keys, client)
+    }
+
+    /// Returns those of the clusters that exist.
+    static func clusters(_ keys: some Sequence<ObjectKey>, _ client: any ResourceClient) async throws -> [EdgeCluster] {
+        var clusters: [EdgeCluster] = []
+        for key in keys.sorted() { if let object = try await client.find(key) { clusters.append(EdgeCluster(object)) } }
         return clusters
     }
 }

@@ -43,7 +43,8 @@ struct PlanSnapshot: Sendable {
         self.planning = planning
         for object in applied.compactMap(\.before) + originals.map({ Unstructured($0) }) { live[object.key] = object }
         overlay(applied)
-        for (namespace, clusters) in Dictionary(grouping: list(EdgeCluster.self, in: nil), by: \.namespace) {
+        for namespace in Set(objects.keys.map(\.namespace)).subtracting([""]) {
+            let clusters = list(EdgeCluster.self, in: namespace)
             let kinds = [ClusterProfile.groupKind, Pack.groupKind, PackRegistry.groupKind]
             var found = try await client.objects(of: kinds, ListOptions(namespace: namespace))
             let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap {
@@ -55,7 +56,12 @@ struct PlanSnapshot: Sendable {
             }
             let users =
                 hosts + list(EdgeHost.self, in: namespace).map { Unstructured($0) } + clusters.map { Unstructured($0) }
-            let secrets = Set(users.flatMap(ComputedField.secret.values) + credentials).sorted()
+            // A cluster that was imported has the Secrets of its layers before its status names them.
+            let layers = found.flatMap { $0.hasKind(ClusterProfile.groupKind) ? ClusterProfile($0).layers : [] }
+            let imported = clusters.filter { $0.currentRevision == nil }.flatMap { cluster in
+                layers.map { ObjectName.layerSecret($0.name, of: cluster.name) }
+            }
+            let secrets = Set(users.flatMap(ComputedField.secret.values) + credentials + imported).sorted()
             found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
             for object in found + hosts { live[object.key] = object }
         }
@@ -71,23 +77,14 @@ struct PlanSnapshot: Sendable {
         }
     }
 
-    /// Reads only some clusters of a profile's namespace, with their hosts, and overlays the profile.
+    /// Reads only some clusters of a profile's namespace, and overlays the profile.
     init(
         _ client: any ResourceClient, planning: any PlanningService, clusters: [String], with profile: ClusterProfile
     ) async throws {
-        self.client = client
-        self.planning = planning
-        for kind in [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, PackRegistry.groupKind] {
-            let items = try await client.list(kind, ListOptions(namespace: profile.namespace)).items
-            for item in items { live[item.key] = item }
-        }
-        for cluster in try await client.find(EdgeCluster.self, namespace: profile.namespace, names: clusters) {
-            live[cluster.key] = Unstructured(cluster)
-            for host in try await client.find(EdgeHost.self, namespace: profile.namespace, names: cluster.members) {
-                live[host.key] = Unstructured(host)
-            }
-        }
-        objects = live
+        let originals = try await client.find(EdgeCluster.self, namespace: profile.namespace, names: clusters)
+        let applied = AppliedObject(
+            action: .configured, object: Unstructured(profile), resource: ClusterProfile.definition.groupResource)
+        try await self.init(client, planning: planning, originals: originals, applied: [applied])
         objects[profile.key] = Unstructured(profile)
     }
 

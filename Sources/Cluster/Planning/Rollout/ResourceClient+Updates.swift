@@ -19,6 +19,14 @@ extension ResourceClient {
         return updates
     }
 
+    /// Returns the hosts that a cluster has claimed or lists, and those with the other names.
+    public func hosts(of cluster: EdgeCluster, and others: [String] = []) async throws -> [EdgeHost] {
+        let claimed = try await list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+        let names = Set(cluster.listedHostKeys.map(\.name) + cluster.members + others).subtracting(claimed.map(\.name))
+        let unclaimed = try await find(EdgeHost.self, namespace: cluster.namespace, names: names.sorted())
+        return (claimed + unclaimed).sorted { $0.name < $1.name }
+    }
+
     /// Returns some of a project's completed updates, for the forecasts of clusters that have no history.
     public func completedUpdates(in namespace: String) async throws -> [ClusterUpdate] {
         var options = ListOptions(namespace: namespace)

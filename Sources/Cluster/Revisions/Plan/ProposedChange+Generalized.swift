@@ -132,8 +132,8 @@ extension ProposedChange {
         }
     }
 
-    /// Rounds the longest time of each step, and of each workload's start, up to a power of two. A site at which that
-    /// comes near a timeout keeps its own times.
+    /// Rounds the longest time of each step, and of each workload's start, up to a power of two. A site keeps its own
+    /// times if that comes near a timeout, or if its replicas race with the rollout.
     private mutating func roundDurations() {
         func rounded(_ duration: Duration, factor: Int) -> Int {
             sequence(first: 8) { $0 * factor }.first { .seconds($0) >= duration } ?? 8
@@ -143,19 +143,33 @@ extension ProposedChange {
             let times = plan.hosts.map { durations[step, of: $0.name].atMost }
             longest[step] = rounded(times.max() ?? .zero, factor: 2)
         }
-        let starts = Dictionary(grouping: site.pods, by: \.workloadKey).mapValues {
-            rounded($0.compactMap(\.startTime).min() ?? .zero, factor: 4)
+        let starts = Dictionary(grouping: site.pods, by: \.workloadKey).compactMapValues { pods in
+            pods.compactMap(\.startTime).min().map { rounded($0, factor: 4) }
         }
         let policy = cluster.updatePolicy
-        let timeout = min(policy.drainTimeout, policy.validateTimeout, policy.layerTimeout)
+        let timeouts = [policy.drainTimeout, policy.validateTimeout, policy.layerTimeout].filter { $0 > .zero }
         // A host prepares before it is disrupted, and without a timeout.
         let limited = longest.filter { $0.key != .download && $0.key != .write }.map(\.value) + starts.values
-        guard limited.allSatisfy({ .seconds($0) <= timeout / 2 }) else { return }
+        let slowest = Duration.seconds(limited.max() ?? 0)
+        guard timeouts.allSatisfy({ slowest <= $0 / 2 }), !hasRacingReplicas(startSeconds: starts) else { return }
         durations = StepDurations(borrowing: longest.mapValues { $0 * 2 / 5...$0 })
         site.objects = site.objects.map { json in
             var pod = Pod(json: json)
             if pod.hasKind(Pod.groupKind) { pod.json["startSeconds"] = starts[pod.workloadKey].map { JSONValue($0) } }
             return pod.json
+        }
+    }
+
+    /// Whether the next host may be drained before an evicted replica is ready again, since no budget makes it wait. A
+    /// faster host is then the greater risk.
+    private func hasRacingReplicas(startSeconds: [ObjectKey: Int]) -> Bool {
+        guard let mildest = plan.hosts.map(\.impact).filter({ $0 >= .rollingUpgrade }).min() else { return false }
+        let pause = mildest == .repave ? Defaults.trialPeriod : Defaults.settlePeriod
+        let budgets = site.budgets
+        return Dictionary(grouping: site.pods, by: \.workloadKey).contains { key, pods in
+            let start = startSeconds[key] ?? startSeconds.values.max() ?? 0
+            return pods.count > 1 && .seconds(start) > pause && !pods[0].isFromDaemonSet
+                && !budgets.contains { $0.covers(pods[0]) }
         }
     }
 }

@@ -3,6 +3,7 @@ import ClusterControllers
 import ControlLoop
 import CorbelAPI
 import HubSync
+import Planning
 import ResourceClient
 
 /// Rejects changes to the spec of a restored object until its site has reported. The hub would treat such a change as
@@ -29,7 +30,8 @@ struct RestoredAdmission: AdmissionPlugin {
     /// A force-detach recreates the cluster without what its site has reported but no user has confirmed.
     private func requireDecisionOnReport(of cluster: EdgeCluster, _ request: AdmissionRequest) async throws {
         guard cluster.annotation(Annotation.restoredWith) == nil else { return }
-        let hosts = try await client.list(EdgeHost.self, namespace: cluster.namespace).map { Unstructured($0) }
+        let reported = Array(cluster.restoreReport?.cluster.awaitingReset ?? [])
+        let hosts = try await client.hosts(of: cluster, and: reported).map { Unstructured($0) }
         let unconfirmed = RestoredCluster(cluster, in: Snapshot(hosts), now: Timestamp(seconds: 0)).unconfirmed
         guard !unconfirmed.isEmpty else { return }
         let list = unconfirmed.joined(separator: ",")

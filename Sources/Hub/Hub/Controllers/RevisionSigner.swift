@@ -37,23 +37,25 @@ struct RevisionSigner: Sendable {
         }
         try await runPeriodically(to: "sign all revisions again", every: Self.interval, time: time, logger: logger) {
             guard !isDone else { return }
-            try await pass()
-            try await records?.write(keyText, as: "key")
+            if try await pass() { try await records?.write(keyText, as: "key") }
             isDone = true
         }
     }
 
-    /// Re-signs every revision that needs it.
-    func pass() async throws {
+    /// Re-signs every revision that needs it, and returns whether none was refused.
+    @discardableResult
+    func pass() async throws -> Bool {
+        var isComplete = true
         var options = ListOptions()
         options.limit = pageSize
         repeat {
             let page = try await client.list(ClusterRevision.groupKind, options)
             for revision in page.items.map({ ClusterRevision($0) }) where !isSigned(revision) {
-                try await sign(revision)
+                if try await !sign(revision) { isComplete = false }
             }
             options.continueToken = page.continueToken
         } while !options.continueToken.isEmpty
+        return isComplete
     }
 
     private func isFirstPageSigned() async throws -> Bool {
@@ -69,13 +71,15 @@ struct RevisionSigner: Sendable {
     }
 
     /// Writes a revision without changing it: `RevisionAdmission` signs whatever is written.
-    private func sign(_ revision: ClusterRevision) async throws {
+    private func sign(_ revision: ClusterRevision) async throws -> Bool {
         do {
             _ = try await client.patch(
                 revision.key, .merge, [:], subresource: nil, WriteOptions(fieldManager: "revision-signer"))
+            return true
         } catch let error as StatusError where !error.isTransient {
             await ObjectErrors(of: "revision-signer", client: client, time: time, logger: logger)
                 .report(error, about: revision, failedTo: "sign the revision again")
+            return false
         }
     }
 }

@@ -67,7 +67,7 @@ public final class ObjectIndex: Sendable {
         ([["metadata", "name"], ["involvedObject", "uid"], ["involvedObject", "name"], ["spec", "clusterName"]]
         + ComputedField.allCases.map { [$0.rawValue] }).map(Attribute.field)
         + [.label(WellKnown.clusterName), .label(SpecRevision.ownerLabel)]
-    /// Above this number of objects, a scan costs less than reading each.
+    /// Above this number of objects, a scan costs less than reading each, unless they are in different namespaces.
     private static let keyLimit = 200
     /// How long a list waits for a store whose watches lag behind its reads.
     private static let lag = (attempts: 20, pause: Duration.milliseconds(5))
@@ -134,7 +134,7 @@ public final class ObjectIndex: Sendable {
         else { return nil }
         let prefix = query.prefix
         let keys = all.filter { $0.hasPrefix(prefix) }
-        guard keys.count <= Self.keyLimit else { return nil }
+        guard keys.count <= Self.keyLimit || attribute == .field(["metadata", "name"]) else { return nil }
         var entries: [StoreEntry] = []
         for key in keys.sorted() {
             if let entry = try await store.get(key), entry.revision <= revision {

@@ -67,7 +67,8 @@ struct SelectedEntries: Sendable {
         let entries = await visibility.inVisibleNamespaces(page.entries)
         if query.selectsEverything, !visibility.dependsOnObject { return entries.map { Element(entry: $0) } }
         var selected: [Element] = []
-        for entry in entries where try hasSelectedLabels(entry) {
+        let name = query.fields.exactValue(of: ["metadata", "name"])
+        for entry in entries where try (name == nil || entry.name == name) && hasSelectedLabels(entry) {
             let object = try entry.decoded()
             if query.fields.matches(object), await visibility.shows(object) {
                 selected.append(Element(entry: entry, decodedObject: object))

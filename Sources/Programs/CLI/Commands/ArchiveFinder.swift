@@ -35,8 +35,10 @@ struct ArchiveFinder {
         let existing = try await client.find(EdgeCluster.self, namespace: namespace, name: cluster)
         guard existing?.awaitsRestore ?? true else { return nil }
         let source = connection.snapshotSource(time: context.time)
-        let archives = try await client.list(EtcdSnapshot.self, namespace: namespace).newestFirst(of: cluster)
-            .compactMap(source.archive(of:))
+        let archives = try await client.list(EtcdSnapshot.self, namespace: namespace, ofCluster: cluster).newestFirst(
+            of: cluster
+        )
+        .compactMap(source.archive(of:))
         guard archives.isEmpty else { return archives }
         throw UserFacingError(
             "the project \(namespace) has neither a running cluster \(cluster) nor a stored snapshot of it",

@@ -41,18 +41,21 @@ struct Explain: TerminalCommand {
         let kind = target.name == nil ? nil : try await kind(target.kind, connection)
         let (client, namespace) = (connection.client, connection.namespace)
         let selection = UpdateSelection(client: client, namespace: namespace)
-        let hosts = try await client.list(EdgeHost.self, namespace: namespace)
         if kind != ClusterUpdate.groupKind,
             let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
         {
+            let hosts = try await client.hosts(of: cluster)
             var explanation = Explanation(cluster, updates: try await selection.ofCluster(name), hosts: hosts, now: now)
             // A role may cover clusters, but not their restores.
-            explanation.add((try? await client.list(ClusterRestore.self, namespace: namespace)) ?? [])
+            explanation.add((try? await client.list(ClusterRestore.self, namespace: namespace, ofCluster: name)) ?? [])
             return explanation
         }
         let update = try await selection.find(name)
-        let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName)
-        return Explanation(update, site: cluster.map { SiteConnectivity($0, hosts: hosts) } ?? .notPivoted, now: now)
+        var site = SiteConnectivity.notPivoted
+        if let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName) {
+            site = SiteConnectivity(cluster, hosts: try await client.hosts(of: cluster))
+        }
+        return Explanation(update, site: site, now: now)
     }
 
     private func kind(_ word: String, _ connection: Connection) async throws -> GroupKind {

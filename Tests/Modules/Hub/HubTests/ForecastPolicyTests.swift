@@ -93,6 +93,9 @@ struct ForecastPolicyTests {
             jobs += new
         }
         #expect(jobs.count == ForecastQueue.limits.parked + ForecastQueue.limits.lane)
+        for job in jobs { queue.resume(job) }
+        for job in jobs.suffix(100) { queue.finish(job, .done, uptime: .zero) }
+        #expect(started(&queue).isEmpty, "the others wait for their rehearsals")
         for job in jobs { queue.finish(job, .done, uptime: .zero) }
         #expect(started(&queue).count == ForecastQueue.limits.lane)
     }

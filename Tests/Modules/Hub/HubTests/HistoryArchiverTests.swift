@@ -68,6 +68,19 @@ struct HistoryArchiverTests {
         #expect(try await stored(abridged) == abridged)
     }
 
+    @Test("An archive that cannot be read is replaced only after a week")
+    func keepsUnreadableArchive() async throws {
+        var timeline = Timeline(namespace: "default", name: "shop")
+        timeline.archiveDigest = "sha256:" + String(repeating: "0", count: 64)
+        timeline.events = [TimelineEvent(.reboot, "new", at: clock.now)]
+        timeline = try await client.create(timeline, by: "test")
+        try await archive(afterHours: 7 * 24)
+        #expect(try await stored(timeline) == timeline)
+        try await archive(afterHours: 25)
+        let whole = try await registry.completed(stored(timeline), now: clock.now)
+        #expect(whole.events == timeline.events && whole.archiveDigest == nil)
+    }
+
     @Test("Usage and events are added to their archive daily, and expire after 30 days")
     func archivesUsageAndEvents() async throws {
         var usage = try await client.create(UsageHistory(namespace: "default", name: "m1"), by: "test")

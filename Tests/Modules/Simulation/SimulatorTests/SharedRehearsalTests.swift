@@ -122,6 +122,8 @@ struct SharedRehearsalTests {
         Site(testDescription: "a volume on the last host", printers: [2], printerHasVolume: true),
         Site(testDescription: "no host with a free port", printers: [2], sharesPort: true),
         Site(testDescription: "no room", printers: [2], cores: "1"),
+        Site(testDescription: "replicas that start slowly", validationSeconds: 70, startSeconds: 120),
+        Site(testDescription: "the same on slower hosts", validationSeconds: 125, startSeconds: 120),
         Site(testDescription: "slow hosts", validationSeconds: 250),
         Site(testDescription: "hosts that just keep to the timeout", validationSeconds: 550),
         Site(testDescription: "hosts that exceed it", validationSeconds: 2000),
