@@ -9,13 +9,15 @@ struct ForecastQueue {
     struct Job: Sendable, Hashable {
         let key: ObjectKey
         let lane: String
+        /// The lane of the update's change, which is another one if the update is preferred.
+        let change: String
     }
 
     private struct Lane {
         let project: String
         var isPreferred = false
         var keys: ArraySlice<ObjectKey> = []
-        /// The number of updates that have arrived since the lane was last empty.
+        /// The number of updates that have arrived since the lane was created.
         var arrivals = 0
         /// The jobs that have started, and those of them that are not parked.
         var started = 0
@@ -36,9 +38,12 @@ struct ForecastQueue {
     /// slow down their creation.
     private static let burst = (size: 50, pause: Duration.seconds(2))
 
+    /// How long an empty lane stays, so that the updates of a fleet count as one change even if they arrive slowly.
+    private static let lifetime = Duration.seconds(60)
+
     private var lanes: [String: Lane] = [:]
-    /// The updates that have not started, and whether somebody waits for them.
-    private var waiting: [ObjectKey: Bool] = [:]
+    /// The updates that have not started.
+    private var waiting: [ObjectKey: (change: String, isPreferred: Bool)] = [:]
     private var running: [ObjectKey: Progress] = [:]
     /// The updates whose forecast the API server has rejected.
     private var rejected: Set<ObjectKey> = []
@@ -57,7 +62,7 @@ struct ForecastQueue {
             return
         }
         let change = "\(update.namespace)/\(update.plan.title ?? "")"
-        add(Job(key: update.key, lane: change), uptime: uptime)
+        add(update.key, to: change, uptime: uptime)
         if update.isForecastRequested { prefer(update.key, in: "\(change)/requested") }
     }
 
@@ -78,16 +83,16 @@ struct ForecastQueue {
         while let name = lanes.filter({ mayStart($1, uptime) }).min(by: {
             ($0.1.lastStart, $0.0) < ($1.1.lastStart, $1.0)
         })?.key {
-            if let key = lanes[name]?.keys.popFirst(), waiting.removeValue(forKey: key) != nil {
-                starts += 1
-                running[key] = Progress()
-                lanes[name]?.started += 1
-                lanes[name]?.active += 1
-                lanes[name]?.lastStart = starts
-                return Job(key: key, lane: name)
-            }
-            removeIfIdle(name)
+            guard let key = lanes[name]?.keys.popFirst(), let entry = waiting.removeValue(forKey: key) else { continue }
+            starts += 1
+            running[key] = Progress()
+            lanes[name]?.started += 1
+            lanes[name]?.active += 1
+            lanes[name]?.lastStart = starts
+            return Job(key: key, lane: name, change: entry.change)
         }
+        let idle = lanes.filter { $1.keys.isEmpty && $1.started == 0 && uptime - $1.lastArrival > Self.lifetime }
+        for name in idle.keys { lanes[name] = nil }
         return nil
     }
 
@@ -107,17 +112,17 @@ struct ForecastQueue {
         parked -= 1
     }
 
-    /// Returns how many updates a job's lane has had. If the updates of a change differ in their titles, a project has
+    /// Returns how many updates a lane has had. If the updates of a change differ in their titles, a project has
     /// very many lanes, and those count as one.
-    func size(of job: Job) -> Int {
-        guard let lane = lanes[job.lane] else { return 0 }
+    func size(of name: String) -> Int {
+        guard let lane = lanes[name] else { return 0 }
         let isOneOfMany = lanes.values.count { $0.project == lane.project } > Self.limits.all
         return isOneOfMany && !lane.isPreferred ? .max : lane.arrivals
     }
 
     enum Ending { case done, rejected, postponed }
 
-    mutating func finish(_ job: Job, _ ending: Ending, uptime: Duration) {
+    mutating func finish(_ job: Job, _ ending: Ending) {
         resume(job)
         guard let progress = running.removeValue(forKey: job.key) else { return }
         lanes[job.lane]?.started -= 1
@@ -125,23 +130,22 @@ struct ForecastQueue {
         if ending == .rejected {
             rejected.insert(job.key)
         } else if progress.isRequested || ending == .postponed {
-            add(job, uptime: uptime)
-            lanes[job.lane]?.arrivals -= 1
+            waiting[job.key] = (job.change, job.lane != job.change)
+            lanes[job.lane]?.keys.append(job.key)
         }
-        removeIfIdle(job.lane)
     }
 
-    private mutating func add(_ job: Job, uptime: Duration) {
-        guard waiting[job.key] == nil else { return }
-        waiting[job.key] = false
-        append(job.key, to: job.lane)
-        lanes[job.lane]?.lastArrival = uptime
+    private mutating func add(_ key: ObjectKey, to change: String, uptime: Duration) {
+        guard waiting[key] == nil else { return }
+        waiting[key] = (change, false)
+        append(key, to: change)
+        lanes[change]?.lastArrival = uptime
     }
 
     /// The update also stays in its first lane, and starts from whichever reaches it first.
     private mutating func prefer(_ key: ObjectKey, in lane: String) {
-        guard waiting[key] == false else { return }
-        waiting[key] = true
+        guard waiting[key]?.isPreferred == false else { return }
+        waiting[key]?.isPreferred = true
         append(key, to: lane)
         lanes[lane]?.isPreferred = true
     }
@@ -149,10 +153,6 @@ struct ForecastQueue {
     private mutating func append(_ key: ObjectKey, to lane: String) {
         lanes[lane, default: Lane(project: key.namespace)].keys.append(key)
         lanes[lane]?.arrivals += 1
-    }
-
-    private mutating func removeIfIdle(_ name: String) {
-        if lanes[name]?.keys.isEmpty == true, lanes[name]?.started == 0 { lanes[name] = nil }
     }
 
     private func mayStart(_ lane: Lane, _ uptime: Duration) -> Bool {

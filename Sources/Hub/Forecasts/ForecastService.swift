@@ -91,7 +91,7 @@ public final class ForecastService: Sendable {
                 while let job = queue.withLock({ $0.start(uptime: time.uptime) }) {
                     group.addTask { [self] in
                         let ending = try await attempt(job)
-                        updateQueue { $0.finish(job, ending, uptime: time.uptime) }
+                        updateQueue { $0.finish(job, ending) }
                     }
                 }
             }
@@ -229,22 +229,24 @@ public final class ForecastService: Sendable {
     private func rehearsal(
         of change: ProposedChange, for update: ClusterUpdate, _ job: ForecastQueue.Job
     ) async throws -> RehearsalOutcome? {
-        func size() -> Int { queue.withLock { $0.size(of: job) } }
-        let isSmall = size() <= ProposedChange.fleetSize
-        if let known = rehearser.knownOutcome(of: isSmall ? change : change.generalized) { return known }
+        func size(of lane: String) -> Int { queue.withLock { $0.size(of: lane) } }
+        func rehearsed() -> ProposedChange {
+            size(of: job.change) > ProposedChange.fleetSize ? change.generalized : change
+        }
+        if let known = rehearser.knownOutcome(of: rehearsed()) { return known }
         _ = await laneTurns.enter(job.lane)
         defer { laneTurns.leave(job.lane) }
         let tenant = "\(TenantName(ofProject: update.namespace))"
-        let isUrgent = size() <= Self.urgentLimit
+        let isUrgent = size(of: job.lane) <= Self.urgentLimit
         let turns = isUrgent ? urgentTurns : fleetTurns
         _ = await turns.enter(tenant)
         defer { turns.leave(tenant) }
         try Task.checkCancellation()
         guard let current = try await client.find(update.key), canUseForecast(current, as: update) else { return nil }
-        // The lane may have grown meanwhile.
-        let rehearsed = size() <= ProposedChange.fleetSize ? change : change.generalized
+        // The change may have grown meanwhile.
+        let latest = rehearsed()
         return try await firstResult(of: [
-            { [self] in try await rehearser.rehearse(rehearsed, isUrgent: isUrgent) },
+            { [self] in try await rehearser.rehearse(latest, isUrgent: isUrgent) },
             { [self] in
                 try await waitUntilObsolete(update)
                 return nil

@@ -10,6 +10,9 @@ extension ControllerStateMachine {
             if !isIndexStale, cache.snapshot.index?.isAffected(by: change) == true { isIndexStale = true }
             for (index, own, others) in primaries[key.kind] ?? []
             where matcher.matches(own) || matcher.matches(others) && !isOwnWrite(change) {
+                if let old = change.old, old.generation < change.object.generation {
+                    queues[index].prefer(key, now: now)
+                }
                 wake(key, of: index, now: now)
             }
             for (index, watch) in watches[key.kind] ?? [] where matcher.matches(watch.predicate) {

@@ -12,7 +12,11 @@ public import CorbelAPI
 ///     waiting      waiting          waiting, delayed  processing       -
 ///     processing   processing*      delayed           -                absent; * waiting
 public struct WorkQueue: Sendable {
+    /// A preference lasts this long, for this many keys at most, and only matters in a queue of this length.
+    private static let preference = (period: Duration.seconds(60), keys: 32, backlog: 100)
+
     private let limit: Int
+    private var preferred: [(key: ObjectKey, until: Timestamp)] = []
     private var waiting = FIFOQueue()
     private var delayed = DelayQueue()
     /// The keys being processed; the value is whether the key was added again meanwhile.
@@ -48,12 +52,21 @@ public struct WorkQueue: Sendable {
         delayed.add(key, at: moment)
     }
 
+    /// Lets a key overtake a backlog for a while. One change of an object takes several reconciles, and each of them
+    /// would otherwise wait for a change that affects thousands.
+    public mutating func prefer(_ key: ObjectKey, now: Timestamp) {
+        preferred.removeAll { $0.key == key || $0.until <= now }
+        if preferred.count < Self.preference.keys { preferred.append((key, now + Self.preference.period)) }
+    }
+
     /// Returns the next key to process. The caller calls `done` when it has finished.
     public mutating func next(now: Timestamp) -> ObjectKey? {
         if let due = nextDue, due <= now {
             for key in delayed.removeDue(now: now) { add(key) }
         }
-        guard let key = waiting.removeFirst() else { return nil }
+        let hasBacklog = waiting.count > Self.preference.backlog
+        let urgent = hasBacklog ? preferred.first { now < $0.until && waiting.contains($0.key) }?.key : nil
+        guard let key = urgent.flatMap({ waiting.remove($0) }) ?? waiting.removeFirst() else { return nil }
         processing[key] = false
         return key
     }
@@ -90,17 +103,21 @@ private struct FIFOQueue: Sendable {
         keys.append(key)
     }
 
+    /// The key's place is skipped later, or serves it once more if it has been appended again by then.
+    mutating func remove(_ key: ObjectKey) -> ObjectKey? { members.remove(key) }
+
     mutating func removeFirst() -> ObjectKey? {
-        guard head < keys.count else { return nil }
-        let key = keys[head]
-        head += 1
-        members.remove(key)
-        // Dropping the used part only when it exceeds half of the array makes removal amortised constant time.
-        if head * 2 > keys.count {
-            keys.removeFirst(head)
-            head = 0
+        while head < keys.count {
+            let key = keys[head]
+            head += 1
+            // Dropping the used part only when it exceeds half of the array makes removal amortised constant time.
+            if head * 2 > keys.count {
+                keys.removeFirst(head)
+                head = 0
+            }
+            if let member = members.remove(key) { return member }
         }
-        return key
+        return nil
     }
 }
 

@@ -190,12 +190,12 @@ class Servers(contextlib.ExitStack):
         return sum(anonymous_bytes(hub.process) for hub in self.hubs)
 
     def settle(self, hosts: int, jobs=lambda: 0) -> None:
-        """Waits until the hosts have no jobs left, and the hubs use little more CPU time than heartbeats may."""
+        """Waits until hosts and hubs do little more than heartbeats and hourly reports cause."""
         for attempt in range(1, 901):
             before = sum(cpu_seconds(hub.process) for hub in self.hubs)
             time.sleep(2)
             cores = (sum(cpu_seconds(hub.process) for hub in self.hubs) - before) / 2
-            if jobs() == 0 and cores < 0.05 + hosts / 100_000:
+            if jobs() <= hosts / 1000 and cores < 0.05 + hosts / 100_000:
                 return
             if attempt % 10 == 0:
                 note(f"settling: the hubs use {cores:.2f} cores, the hosts have {jobs():,} jobs")

@@ -4,6 +4,7 @@ import CorbelAPI
 import Effects
 import HubRegistry
 import HubStorage
+import Planning
 import Registry
 import ResourceClient
 
@@ -16,6 +17,8 @@ struct HubInspector: Sendable {
     let client: any ResourceClient
     let runtime: ComponentRuntime
     let startTime: Timestamp
+    /// The bytes of each project in a large registry, with the uptime of their measurement.
+    let recentSizes = SharedCache<String, (bytes: [String: Int64], uptime: Duration)>(limit: 1 << 20)
 
     func status() async throws -> HubStatus {
         var status = HubStatus()
@@ -54,7 +57,7 @@ struct HubInspector: Sendable {
 
     func storage() async throws -> StorageUsage {
         var usage = StorageUsage()
-        let sizes = try await registry.sizes().map { (TenantName(ofProject: $0.key).rawValue, $0.value) }
+        let sizes = try await registrySizes().map { (TenantName(ofProject: $0.key).rawValue, $0.value) }
         usage.registry = Dictionary(sizes, uniquingKeysWith: +)
         usage.isRegistryInBucket = configuration.bucket != nil
         if !configuration.sharesStore { usage.store = try await size(of: BackupManifest.store, in: directory.path) }
@@ -62,6 +65,17 @@ struct HubInspector: Sendable {
         usage.diskFree = try await directory.files.freeBytes(at: directory.path)
         usage.diskSize = try await directory.files.totalBytes(at: directory.path)
         return usage
+    }
+
+    /// A measurement that takes long, because a fleet has a hundred thousand blobs, serves for a minute.
+    private func registrySizes() async throws -> [String: Int64] {
+        let start = directory.time.uptime
+        if let known = recentSizes["registry"], start - known.uptime < .seconds(60) { return known.bytes }
+        let bytes = try await registry.sizes()
+        if directory.time.uptime - start > .milliseconds(200) {
+            recentSizes.insert((bytes, start), bytes: 0, for: "registry")
+        }
+        return bytes
     }
 
     /// Returns the bytes of the files whose names start with `prefix`.

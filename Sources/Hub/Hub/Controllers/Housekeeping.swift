@@ -1,5 +1,6 @@
 import APIServer
 import Effects
+import EffectsLinux
 import HostRegistration
 
 /// Background work that exactly one hub per store runs: marking hosts unreachable, garbage collection, signing
@@ -20,17 +21,20 @@ struct Housekeeping: Sendable {
     var timelines: (@Sendable () async throws -> Void)?
     /// More periodic work that reads all objects of some kinds.
     var scans: [@Sendable () async throws -> Void] = []
-    /// Returns when the hosts have had the time to reconnect after a start. No scan begins before that.
+    /// Returns when the hosts have had the time to reconnect after a start. No scan begins before that, nor does
+    /// garbage collection, which reads all objects first.
     var waitForHosts: @Sendable () async throws -> Void = {}
 
     /// Runs until it is cancelled.
     func run() async throws {
         let deferred: @Sendable () async throws -> Void = {
             try await waitForHosts()
-            try await runTogether([events.run, hostRequests.run] + scans)
+            try await withTaskExecutorPreference(WorkLane.controllers) {
+                try await runTogether([collector.run, events.run, hostRequests.run] + scans)
+            }
         }
         try await runTogether([
-            { try await monitor.lead() }, collector.run, compactor.run, signingRequests.run, clientCertificates.run,
+            { try await monitor.lead() }, compactor.run, signingRequests.run, clientCertificates.run,
             revisions.run, tenants.run, blobs, timelines, deferred,
         ])
     }

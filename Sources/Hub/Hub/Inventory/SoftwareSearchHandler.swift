@@ -3,6 +3,7 @@ import ContentStore
 import CorbelAPI
 import Forecasts
 import Operations
+import Planning
 import Reports
 import ResourceClient
 
@@ -17,6 +18,8 @@ struct SoftwareSearchHandler: RequestHandler {
     let registry: any ContentSource
     let images: SoftwareChecker
     let authorizer: any Authorizer
+    /// The software of revisions, which never change, by the UID of their cluster and their name.
+    let sets = SharedCache<[String], SoftwareSet>(limit: 256 << 20)
 
     func handle(_ request: APIRequest) async -> APIResponse {
         await .catching {
@@ -42,13 +45,12 @@ struct SoftwareSearchHandler: RequestHandler {
         var pending: Set<String> = []
         input.packs = try await client.list(Pack.self, namespace: project)
         for cluster in try await client.list(EdgeCluster.self, namespace: project) {
-            let names = Set([cluster.currentRevision, cluster.latestRevision].compactMap(\.self))
-            for revision in try await client.find(ClusterRevision.self, namespace: project, names: names.sorted()) {
-                if revision.name == cluster.currentRevision {
-                    input.sets[SoftwareSet(revision), default: []].append(cluster.name)
-                } else {
-                    pending.formUnion(revision.allImages)
-                }
+            if let name = cluster.currentRevision, let set = try await software(ofRevision: name, of: cluster) {
+                input.sets[set, default: []].append(cluster.name)
+            }
+            if let name = cluster.latestRevision, name != cluster.currentRevision {
+                pending.formUnion(
+                    try await client.find(ClusterRevision.self, namespace: project, name: name)?.allImages ?? [])
             }
         }
         let profiles = try await client.list(ClusterProfile.self, namespace: project)
@@ -67,6 +69,15 @@ struct SoftwareSearchHandler: RequestHandler {
         status.databaseTime = report?.databaseTime
         status.images = pending.union(status.images).sorted()
         return status
+    }
+
+    private func software(ofRevision name: String, of cluster: EdgeCluster) async throws -> SoftwareSet? {
+        if let known = sets[[cluster.uid, name]] { return known }
+        let set = try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name).map {
+            SoftwareSet($0)
+        }
+        if let set { sets.insert(set, bytes: 0, for: [cluster.uid, name]) }
+        return set
     }
 
     private func search(_ text: String, in project: String) async throws -> SoftwareMatch.Results {

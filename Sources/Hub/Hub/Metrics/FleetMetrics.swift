@@ -2,6 +2,7 @@ import APIServer
 import Console
 import CorbelAPI
 import Effects
+import EffectsLinux
 import HubStorage
 import Logging
 import PKI
@@ -29,7 +30,10 @@ final class FleetMetrics: Sendable {
     /// for lack of data.
     func run() async throws {
         let kinds = FleetIndex.kinds + [FleetRollout.groupKind, ImageQuarantine.groupKind]
-        try await runTogether(kinds.map { kind in { try await self.watch(kind) } })
+        // Users' requests must not wait while the first lists of a large fleet are read.
+        try await withTaskExecutorPreference(WorkLane.controllers) {
+            try await runTogether(kinds.map { kind in { try await self.watch(kind) } })
+        }
     }
 
     private func watch(_ kind: GroupKind) async throws {

@@ -256,6 +256,7 @@ final class BackgroundResolver: RevisionResolver {
             if let input, outcome == nil {
                 outcome = try await resolver.outcome(ofStored: input)
                 isNew = true
+                if work?.hasResolved == true { await readLayers(of: outcome, after: input) }
             }
             if let revision = work?.revisions[job.kind] { _ = try await resolver.embedded(revision) }
         } catch {
@@ -270,6 +271,15 @@ final class BackgroundResolver: RevisionResolver {
             return Self.record(outcome, failure, of: job.kind, in: &work)
         }
         if isNew { unrecorded.withLock { _ = $0.insert(job.cluster) } }
+    }
+
+    /// Reads what the plan of an update will need, which saves the cluster a turn in both queues.
+    private func readLayers(of outcome: HubResolver.Outcome?, after input: ResolutionInput) async {
+        guard case .resolved(let resolved)? = outcome?.resolution, let running = input.running else { return }
+        var next = running
+        next.spec = resolved.spec
+        // The reconciler asks again for what fails here, and reports why.
+        for revision in [running, next] { _ = try? await resolver.embedded(revision) }
     }
 
     /// Records the end of a job, and returns whether a reconcile would see a difference.

@@ -78,10 +78,27 @@ struct ForecastPolicyTests {
         rollout.waves = [["Pending": 1], ["Pending": 2], ["Pending": 1]]
         queue.observe(rollout)
         let first = started(&queue)
-        #expect(first.map(\.key.name).sorted() == ["a-300", "a-499"] && first.map(queue.size) == [1, 1])
+        #expect(
+            first.map(\.key.name).sorted() == ["a-300", "a-499"] && first.map { queue.size(of: $0.lane) } == [1, 1])
+        #expect(first.map { queue.size(of: $0.change) } == [500, 500])
         rollout.currentWave = 2
         queue.observe(rollout)
         #expect(started(&queue).map(\.key.name) == ["a-498", "a-497"])
+    }
+
+    @Test("Updates that arrive slowly count as one change, until none has arrived for a minute")
+    func remembersChanges() {
+        var queue = ForecastQueue()
+        var sizes: [Int] = []
+        for (number, seconds) in [0, 50, 100, 200].enumerated() {
+            _ = started(&queue, at: seconds)
+            queue.observe(ForecastSample.update("u\(number)"), uptime: .seconds(seconds))
+            for job in started(&queue, at: seconds) {
+                sizes.append(queue.size(of: job.change))
+                queue.finish(job, .done)
+            }
+        }
+        #expect(sizes == [1, 2, 3, 1])
     }
 
     @Test("Sites that do not respond keep no other update waiting")
@@ -94,9 +111,9 @@ struct ForecastPolicyTests {
         }
         #expect(jobs.count == ForecastQueue.limits.parked + ForecastQueue.limits.lane)
         for job in jobs { queue.resume(job) }
-        for job in jobs.suffix(100) { queue.finish(job, .done, uptime: .zero) }
+        for job in jobs.suffix(100) { queue.finish(job, .done) }
         #expect(started(&queue).isEmpty, "the others wait for their rehearsals")
-        for job in jobs { queue.finish(job, .done, uptime: .zero) }
+        for job in jobs { queue.finish(job, .done) }
         #expect(started(&queue).count == ForecastQueue.limits.lane)
     }
 
@@ -107,7 +124,7 @@ struct ForecastPolicyTests {
         add(2, titled: "a", to: &queue)
         #expect(jobs.count == 4 && started(&queue).isEmpty)
         for (job, ending) in zip(jobs, [ForecastQueue.Ending.rejected, .done, .done, .postponed]) {
-            queue.finish(job, ending, uptime: .zero)
+            queue.finish(job, ending)
         }
         add(1, titled: "a", to: &queue)
         #expect(started(&queue).map(\.key.name) == ["a-1", "a-3"])

@@ -68,7 +68,7 @@ private struct ShiftedClock: TimeSource {
 
     func pass(_ duration: Duration) { hours.pass(duration) }
 
-    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner`, `BlobCollector`, `ShellRecordings` and
-    /// `HostKeyClaims` sleep again.
-    func waitForSleepers() async -> Bool { await hours.waitForSleepers(5) }
+    /// Waits until `HubIdentity.renew`, `SigningRequestCleaner`, `BlobCollector`, `ShellRecordings`, `HostKeyClaims`
+    /// and `HistoryArchiver` sleep again.
+    func waitForSleepers() async -> Bool { await hours.waitForSleepers(6) }
 }

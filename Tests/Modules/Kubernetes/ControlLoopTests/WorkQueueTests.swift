@@ -27,6 +27,20 @@ import Testing
         #expect(queue.next(now: second(0)) == nil)
     }
 
+    @Test("A preferred key overtakes a backlog, for a minute")
+    func prefersKey() {
+        var queue = WorkQueue()
+        for number in 0..<500 { queue.add(key("\(number)")) }
+        queue.prefer(key("400"), now: second(0))
+        for (moment, expected) in [(0, "400"), (59, "400"), (60, "0")] {
+            let next = queue.next(now: second(Int64(moment)))
+            #expect(next == key(expected))
+            if let next { queue.done(next) }
+            queue.add(key("400"))
+        }
+        #expect(Array(AnyIterator { queue.next(now: second(60)) }).count == 499)
+    }
+
     @Test("A delayed key is handed out at the earliest of its times")
     func earliestDelayWins() {
         var queue = WorkQueue()
