@@ -4,8 +4,8 @@ import Planning
 public import Revisions
 
 /// Runs each rehearsal in a child process, `corbel rehearse`, so that it cannot crash the hub, and at a low priority
-/// unless it is urgent. Forecasts are cached by ``ChangeShape``, because one profile change may affect a thousand clusters in the same
-/// way.
+/// unless it is urgent. Forecasts are cached by ``ChangeShape``, because one profile change may affect a thousand
+/// clusters in the same way.
 public final class ProgramRehearser: UpdateRehearser {
     /// The path of `corbel`.
     public let program: String

@@ -33,7 +33,7 @@ struct PlanSnapshot: Sendable {
         overlay(applied)
     }
 
-    /// Reads only some clusters, and the Secrets and hosts that they name, because a project may have thousands of each.
+    /// Reads only some clusters, and the Secrets and hosts that they name: a project may have thousands of each.
     ///
     /// - Parameter originals: The live ones among the clusters. The others are among the applied objects.
     init(

@@ -5,8 +5,8 @@ import OCI
 extension ContentSource {
     /// Returns an object with its archived parts, and without the annotation that names them.
     ///
-    /// If the blob cannot be read, because the registry has lost it or the user has no access, the object is returned as
-    /// it is.
+    /// If the blob cannot be read, because the registry has lost it or the user has no access, the object is returned
+    /// as it is.
     public func completed<Kind: Archivable>(_ object: Kind, now: Timestamp) async throws -> Kind {
         guard let digest = object.archiveDigest.flatMap({ Digest($0) }) else { return object }
         do {

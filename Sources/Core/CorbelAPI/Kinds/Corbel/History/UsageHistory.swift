@@ -13,8 +13,8 @@ public struct UsageHistory: TypedResource, JSONView {
     public static let definition = ResourceDefinition(
         group: APIGroup.corbel, version: "v1alpha1", kind: "UsageHistory", plural: "usagehistories",
         schema: schema(
-            "The CPU, memory and disk usage of the host of the same name. The hub writes it, and moves it to an archive "
-                + "daily."),
+            "The CPU, memory and disk usage of the host of the same name. The hub writes it, and moves it to an "
+                + "archive daily."),
         hasStatus: false, columns: [.age])
 
     /// Where a host posts `{"events": [TimelineEvent], "usage": UsageSeries}`.
