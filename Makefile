@@ -277,7 +277,7 @@ clean: ## removes all that was built or downloaded in this checkout
 
 ##@ Releases
 
-# docs/decisions/program-size.md explains these options.
+# docs/decisions/debug-builds.md explains these options.
 LINKER_OPTIONS := --no-export-dynamic --strip-debug --icf=all --defsym=icudt76_dat=__executable_start
 RELEASE_BUILD := swift build -c release --static-swift-stdlib -Xswiftc -gnone -Xswiftc -use-ld=lld \
     -Xswiftc -Xfrontend -Xswiftc -function-sections $(LINKER_OPTIONS:%=-Xlinker %)
@@ -358,7 +358,7 @@ bench-rehearsal: build ## plans and rehearsals in a fleet of a thousand clusters
 	Tools/python -m System.bench.rehearsal bin/corbel
 
 # CORBEL names another program than the release build. BENCH has the script's options, such as `--clusters 500`.
-bench-console: $(if $(CORBEL),,build) ## every page of the console with 15,000 hosts in 5,000 clusters
+bench-console: docs $(if $(CORBEL),,build) ## every page of the console with 15,000 hosts in 5,000 clusters
 	Tools/python -m System.bench.console $(or $(CORBEL),bin/corbel) $(BENCH)
 
 # The sites of several hubs need a bucket.

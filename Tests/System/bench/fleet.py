@@ -21,6 +21,7 @@ import tempfile
 import threading
 import time
 
+from . import largest
 from .console import API
 from .fleet_population import PROJECTS, Population, Site, profile
 from .fleet_processes import (
@@ -324,6 +325,9 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("corbel", help="the program to measure, built for release")
     parser.add_argument("generator", help="the program that is built from fleet/")
     parser.add_argument("--hosts", type=int, nargs="+", default=[1500, 6000, 15_000], help="the sizes of the fleet")
+    parser.add_argument(
+        "--seed", type=int, nargs="+", metavar="HOSTS", help="only copy the fleet to these sizes, and start the hubs"
+    )
     parser.add_argument("--hubs", type=int, default=1, help="the number of hubs; more than one share an etcd")
     parser.add_argument("--no-sites", dest="sites", action="store_false", help="play only unclaimed hosts")
     parser.add_argument("--directory", help="where to keep the fleet for later runs, and the logs")
@@ -359,7 +363,11 @@ def main() -> None:
         directory.mkdir(parents=True, exist_ok=True)
         has_bucket = options.sites and options.hubs > 1
         hub_options = stack.enter_context(bucket_options(directory / "bucket")) if has_bucket else []
-        measure(Population(options, directory, hub_options), sorted(set(options.hosts)))
+        population = Population(options, directory, hub_options)
+        if options.seed:
+            largest.measure(population, min(options.hosts), sorted(options.seed))
+        else:
+            measure(population, sorted(set(options.hosts)))
 
 
 if __name__ == "__main__":

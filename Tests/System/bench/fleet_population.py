@@ -87,21 +87,17 @@ def copy(source: pathlib.Path, target: pathlib.Path) -> None:
     staging.rename(target)
 
 
-def create_project(api: Administrator, name: str) -> None:
-    api.create("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
-
-
-def for_each(what: str, step, sites: list[Site]) -> None:
-    pool = concurrent.futures.ThreadPoolExecutor(32)
-    pending = [pool.submit(step, site) for site in sites][::-1]
+def for_each(what: str, step, items, workers: int = 32) -> None:
+    pool = concurrent.futures.ThreadPoolExecutor(workers)
+    pending = [pool.submit(step, item) for item in items][::-1]
 
     def count() -> int:
         while pending and pending[-1].done():
             pending.pop().result()
-        return len(sites) - len(pending)
+        return len(items) - len(pending)
 
     try:
-        follow(what, len(sites), count)
+        follow(what, len(items), count)
     finally:
         pool.shutdown(wait=False, cancel_futures=True)
 
@@ -129,6 +125,8 @@ class Population:
         return Generators(self.options.generator, self.directory / str(size) / "keys")
 
     def grow(self, size: int) -> None:
+        if size and not (self.directory / "0").exists():
+            self.grow(0)
         saved = [int(path.name) for path in self.directory.iterdir() if path.name.isdigit()]
         partial = self.directory / f"{size}.partial"
         if size and not partial.exists():
@@ -164,24 +162,16 @@ class Population:
             (chart / path).parent.mkdir(parents=True, exist_ok=True)
             (chart / path).write_text(text)
         for project in PROJECTS:
-            create_project(api, project)
-            if self.options.sites:
-                subprocess.run(
-                    [
-                        api.corbel,
-                        "pack",
-                        "push",
-                        chart,
-                        "--namespace",
-                        project,
-                        "--kubeconfig",
-                        api.directory / "admin.kubeconfig",
-                    ],
-                    check=True,
-                    capture_output=True,
-                )
-            for item in profile(max_pods=110) if self.options.sites else []:
-                api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
+            self.add_project(api, project)
+
+    def add_project(self, api: Administrator, name: str) -> None:
+        api.create("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+        if not self.options.sites:
+            return
+        access = ["--namespace", name, "--kubeconfig", api.directory / "admin.kubeconfig"]
+        subprocess.run([api.corbel, "pack", "push", self.directory / "till", *access], check=True, capture_output=True)
+        for item in profile(max_pods=110):
+            api.create(f"{API}/namespaces/{name}/{item['kind'].lower()}s", item)
 
     def add_hosts(self, servers: Servers, keys: pathlib.Path, hosts: list[dict]) -> None:
         with Generators(self.options.generator, keys) as generators:

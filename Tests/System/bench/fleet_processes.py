@@ -189,13 +189,19 @@ class Servers(contextlib.ExitStack):
     def memory(self) -> int:
         return sum(anonymous_bytes(hub.process) for hub in self.hubs)
 
-    def settle(self, hosts: int, jobs=lambda: 0) -> None:
+    def memory_by_process(self) -> str:
+        processes = {f"hub {hub.address}": hub.process for hub in self.hubs} | {"etcd": self.etcd}
+        return ", ".join(f"{name} {anonymous_bytes(each) / 1e6:,.0f} MB" for name, each in processes.items() if each)
+
+    def settle(self, hosts: int, jobs=lambda: 0, quiet_seconds: int = 2) -> None:
         """Waits until hosts and hubs do little more than heartbeats and hourly reports cause."""
+        quiet = 0
         for attempt in range(1, 901):
             before = sum(cpu_seconds(hub.process) for hub in self.hubs)
             time.sleep(2)
             cores = (sum(cpu_seconds(hub.process) for hub in self.hubs) - before) / 2
-            if jobs() <= hosts / 1000 and cores < 0.05 + hosts / 100_000:
+            quiet = quiet + 2 if jobs() <= hosts / 1000 and cores < min(0.6, 0.05 + hosts / 100_000) else 0
+            if quiet >= quiet_seconds:
                 return
             if attempt % 10 == 0:
                 note(f"settling: the hubs use {cores:.2f} cores, the hosts have {jobs():,} jobs")

@@ -80,11 +80,14 @@ def fields(value) -> dict:
     return {f"f:{key}": fields(each) for key, each in value.items()} if isinstance(value, dict) else {}
 
 
-def entry(item: dict) -> tuple[str, bytes]:
+def key(item: dict) -> str:
     metadata, plural = item["metadata"], item["kind"].lower().replace("history", "historie") + "s"
+    return f"{OBJECTS}{plural}/{metadata['namespace']}/{metadata['name']}"
+
+
+def entry(item: dict) -> tuple[str, bytes]:
     # The hub expects the metadata first.
-    value = json.dumps({"metadata": metadata, **item}, separators=(",", ":")).encode()
-    return f"{OBJECTS}{plural}/{metadata['namespace']}/{metadata['name']}", value
+    return key(item), json.dumps({"metadata": item["metadata"], **item}, separators=(",", ":")).encode()
 
 
 class Past:
