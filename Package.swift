@@ -23,7 +23,7 @@ let settings: [SwiftSetting] = [
 ]
 
 // Tests and the simulator run the deciding code thousands of times. Optimised in debug builds too, it takes a tenth
-// of the time (see `docs/decisions/optimised-core.md`).
+// of the time (see `docs/decisions/debug-builds.md`).
 let optimised = settings + (testedModule == nil ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
 
 // A target is declared by its folder, such as "Core/PKI". In `Sources`, the first part of the folder is the layer.
@@ -86,7 +86,8 @@ let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swi
 let nioCompression = Target.Dependency.product(name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
-// The system's zlib and libzstd.
+// The system's Expat, and its zlib and libzstd.
+let expat = Target.Dependency.target(name: "CExpat")
 let compression = Target.Dependency.target(name: "CCompression")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 
@@ -127,6 +128,7 @@ let package = Package(
     targets: [
         module("Core/APICore", settings: optimised),
         .systemLibrary(name: "CCompression", path: "Sources/Core/CCompression"),
+        .systemLibrary(name: "CExpat", path: "Sources/Core/CExpat"),
         module("Core/Components", ["CorbelAPI", "Effects", logging]),
         module("Core/CorbelAPI", ["APICore"], settings: optimised),
         module("Core/Daemon", ["APICore", "Effects", "EffectsLinux", logging, serviceLifecycle]),
@@ -141,6 +143,7 @@ let package = Package(
                 nioSSL, nioWebSocket,
             ]),
         module("Core/PKI", ["APICore", "Digests", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
+        module("Core/XML", ["APICore", expat]),
         module("Core/YAML", ["APICore", yams]),
 
         module("Kubernetes/APIMachinery", ["CorbelAPI"]),
@@ -187,9 +190,10 @@ let package = Package(
             ]),
         module(
             "Content/Registry",
-            ["CorbelAPI", "Digests", "Effects", "APIServer", "ResourceStore", "ContentStore", "OCI"]),
+            ["CorbelAPI", "Digests", "Effects", "APIServer", "ResourceStore", "ContentStore", "OCI", "Storage"]),
         module("Content/RegistryClient", ["APICore", "Effects", "ContentStore", "OCI"]),
-        module("Content/Snapshots", ["CorbelAPI", "Effects", "PKI", "ContentStore", "OCI", "Registry"]),
+        module("Content/Snapshots", ["CorbelAPI", "Effects", "PKI", "ContentStore", "OCI", "Storage", compression]),
+        module("Content/Storage", ["CorbelAPI", "Digests", "Effects", "XML", "ContentStore"]),
 
         module("Cluster/Alerts", ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Reports"]),
         module(
@@ -232,7 +236,7 @@ let package = Package(
                 "CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "ObjectChecks", "Revisions", "CloudConfig",
                 "Distributions",
             ]),
-        module("Cluster/Providers", ["CorbelAPI", "Effects", "PKI", "Registry"]),
+        module("Cluster/Providers", ["CorbelAPI", "Effects", "PKI", "XML", "Storage"]),
         module("Cluster/Reports", ["CorbelAPI", "YAML", "APIMachinery", "ClusterControllers", "Revisions"]),
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
@@ -414,7 +418,8 @@ let package = Package(
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
                 "Etcd", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Bundles", "ContentStore",
                 "Helm", "ImageFormat", "OCI",
-                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "Alerts", "ClusterControllers",
+                "Packs", "Registry", "RegistryClient", "Snapshots", "Storage", "Workers", "Alerts",
+                "ClusterControllers",
                 "EdgeClusterController", "FleetRollouts", "HubSync", "Operations", "Planning", "Profiles", "Providers",
                 "Provisioning", "Reports", "Revisions", "ImageBuilder", "Accounts", "Administration", "Audit",
                 "Console", "Forecasts", "History", "HostRegistration", "HubRegistry", "HubStorage", "Identity",
@@ -434,7 +439,8 @@ let package = Package(
                 "CorbelAPI", "Components", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite",
-                "ContentStore", "OCI", "Registry", "Workers", "HubSync", "Accounts", "Administration", "Console",
+                "ContentStore", "OCI", "Registry", "Storage", "Workers", "HubSync", "Accounts", "Administration",
+                "Console",
                 logging,
             ]),
         module(
@@ -472,7 +478,8 @@ let package = Package(
             [
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI",
-                "Packs", "Registry", "RegistryClient", "Snapshots", "Workers", "ClusterControllers", "HubSync",
+                "Packs", "Registry", "RegistryClient", "Snapshots", "Storage", "Workers", "ClusterControllers",
+                "HubSync",
                 "Operations", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Distributions",
                 "HostDisk", "ImageBuilder", "NetworkInstall", "Accounts", "Administration", "Audit", "Diagnostics",
                 "Forecasts",
@@ -508,7 +515,7 @@ let package = Package(
             "Fuzz/FuzzTargets",
             [
                 "CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig", "ContentStore",
-                "Etcd", "HubSync", "Identity", "KubeClient", "Providers", "Registry", "RegistryClient",
+                "Etcd", "HubSync", "Identity", "KubeClient", "Providers", "RegistryClient", "Storage",
                 "ResourceClient", "Packs", "Reports", "Workers", cryptoExtras, logging,
             ]),
         tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
@@ -526,6 +533,7 @@ let package = Package(
         tests(
             "Modules/Core/PKITests",
             ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
+        tests("Modules/Core/XMLTests", ["XML"]),
         tests("Modules/Core/YAMLTests", ["CorbelAPI", "YAML"]),
         tests("Modules/Kubernetes/APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
         tests(

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
-import Registry
+import Storage
+import XML
 
 /// Instances of Amazon EC2, through its Query API. Tags record the name and the owner.
 struct AWSProvider: MachineProvider {
@@ -69,7 +70,7 @@ struct AWSProvider: MachineProvider {
         return response["reservationSet"].children.flatMap { $0["instancesSet"].children }.compactMap(Self.instance)
     }
 
-    private static func instance(_ item: XMLFragment) -> Instance? {
+    private static func instance(_ item: XMLElement) -> Instance? {
         let power: Instance.PowerState
         switch item["instanceState", "name"].text {
         case "terminated": return nil
@@ -85,7 +86,7 @@ struct AWSProvider: MachineProvider {
     @discardableResult
     private func call(
         _ action: String, _ parameters: [String: String]..., accepting accepted: String? = nil
-    ) async throws -> XMLFragment {
+    ) async throws -> XMLElement {
         let common = ["Action": action, "Version": "2016-11-15"]
         let all = parameters.reduce(common) { $0.merging($1) { _, new in new } }
         let body = Array(
@@ -96,7 +97,7 @@ struct AWSProvider: MachineProvider {
         let headers = credentials.sign(
             "POST", path: path, query: "", fields: fields, body: body, service: "ec2", at: time.now)
         let response = try await client.send(HTTPRequest("POST", url, headers: headers, body: body))
-        let document = XMLFragment(response.body[...])
+        let document = XMLElement(document: response.body)
         let (result, error) = (document[action + "Response"], document["Response", "Errors", "Error"])
         let code = error["Code"].text
         if result.exists || code == accepted { return result }

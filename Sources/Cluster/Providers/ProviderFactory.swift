@@ -1,6 +1,6 @@
 public import CorbelAPI
 public import Effects
-import Registry
+import Storage
 
 /// Makes the provider of a cluster. ``make(_:credentials:)`` is a ``MakeProvider``.
 public struct ProviderFactory: Sendable {

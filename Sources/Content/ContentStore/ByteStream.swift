@@ -4,6 +4,9 @@ import Synchronization
 public typealias ByteStream = AsyncThrowingStream<[UInt8], any Error>
 
 extension AsyncThrowingStream where Element == [UInt8], Failure == any Error {
+    /// A stream without bytes.
+    public static var empty: Self { Self { $0.finish() } }
+
     /// Returns the next chunk that is not empty; `nil` at the end. All iterators of a stream share their position.
     public func nextChunk() async throws -> [UInt8]? {
         for try await chunk in self where !chunk.isEmpty { return chunk }

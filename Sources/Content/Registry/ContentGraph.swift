@@ -1,5 +1,6 @@
 import CorbelAPI
 import OCI
+import Storage
 
 /// What the manifests and tags of a project refer to.
 struct ContentGraph {

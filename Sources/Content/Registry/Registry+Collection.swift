@@ -2,6 +2,7 @@ import ContentStore
 public import CorbelAPI
 import Effects
 public import OCI
+import Storage
 
 extension Registry {
     /// A blob that nothing refers to.

@@ -3,6 +3,7 @@ import CorbelAPI
 import Digests
 import Effects
 public import OCI
+import Storage
 import Synchronization
 
 // Bytes get the name of a blob only after they have been hashed and flushed, so no crash leaves a damaged blob.

@@ -2,18 +2,19 @@ public import ContentStore
 import CorbelAPI
 public import Effects
 public import OCI
+public import Storage
 
 /// OCI content in a directory or a bucket: the hub's registry, and the cache of a host.
 ///
 /// The first component of a repository is its project, and all repositories of a project share their blobs. A process
 /// creates one registry for a storage; copies of it share their state.
 public struct Registry: ContentStore {
-    let storage: any RegistryStorage
+    let storage: any FileStorage
     let time: any TimeSource
     let random: any RandomSource
     let uploads = Uploads()
 
-    public init(storage: any RegistryStorage, time: any TimeSource, random: any RandomSource) {
+    public init(storage: any FileStorage, time: any TimeSource, random: any RandomSource) {
         self.storage = storage
         self.time = time
         self.random = random

@@ -1,6 +1,5 @@
 import ContentStore
 import CorbelAPI
-import Effects
 import OCI
 import PKI
 
@@ -11,7 +10,6 @@ struct ArchiveReader {
     private static let fileLimit = 4200
 
     private let source: ByteStream
-    private let commands: any CommandRunner
     /// `nil` once the source has ended.
     private var decryptor: AgeDecryptor?
     private var compressed: [UInt8] = []
@@ -21,9 +19,8 @@ struct ArchiveReader {
     /// The names of the files so far.
     private(set) var names: Set<String> = []
 
-    init(_ source: ByteStream, key: AgeKey, commands: any CommandRunner) {
+    init(_ source: ByteStream, key: AgeKey) {
         self.source = source
-        self.commands = commands
         decryptor = AgeDecryptor(key)
     }
 
@@ -62,7 +59,7 @@ struct ArchiveReader {
 
     private mutating func nextBlock() async throws -> [UInt8] {
         while true {
-            if let block = try await GzipBlocks.expandFirst(of: &compressed, commands: commands) { return block }
+            if let block = try GzipBlocks.expandFirst(of: &compressed) { return block }
             guard try await decrypt() else { throw StatusError(.invalid, "the archive is damaged: it ends early") }
         }
     }

@@ -2,11 +2,11 @@ import ContentStore
 public import CorbelAPI
 public import Effects
 import OCI
-import Registry
+import Storage
 
 /// The archives in S3-compatible storage, each at `PREFIX/PROJECT/SNAPSHOT/DIGEST.tar.gz.age`.
 public struct BucketSnapshots: Sendable {
-    private let storage: S3Storage
+    private let storage: any FileStorage
 
     /// - Parameters:
     ///   - secret: The Secret that the bucket names.

@@ -21,12 +21,9 @@ public struct SnapshotArchive: Sendable {
     private static let metadata = "metadata.json"
 
     private let files: any FileStore
-    private let commands: any CommandRunner
 
-    /// - Parameter commands: Runs `gzip`.
-    public init(files: any FileStore, commands: any CommandRunner) {
+    public init(files: any FileStore) {
         self.files = files
-        self.commands = commands
     }
 
     /// Writes an archive to `path`, and returns the key of this file. A crash leaves a part of the file.
@@ -41,7 +38,7 @@ public struct SnapshotArchive: Sendable {
         var encryptor = try AgeEncryptor(to: recipient)
         try await files.writeDurably(path, encryptor.header, mode: 0o600)
         func append(_ bytes: [UInt8]) async throws {
-            let compressed = try await GzipBlocks.compress(bytes, commands: commands)
+            let compressed = try GzipBlocks.compress(bytes)
             try await files.appendLazily(path, try encryptor.update(compressed), mode: 0o600)
         }
         // In a block of its own, so that the first kilobytes of an archive identify it.
@@ -71,7 +68,7 @@ public struct SnapshotArchive: Sendable {
         _ path: String, with key: AgeKey, into directory: String, requireRoom: (Int64) throws -> Void
     ) async throws -> EtcdSnapshot {
         try await files.remove(directory)
-        var reader = ArchiveReader(files.stream(path), key: key, commands: commands)
+        var reader = ArchiveReader(files.stream(path), key: key)
         var size: Int64 = 0
         while let file = try await reader.nextFile() {
             size += file.size
@@ -94,7 +91,7 @@ public struct SnapshotArchive: Sendable {
 
     /// Reads the metadata from the start of an archive.
     public func metadata(in archive: ByteStream, with key: AgeKey) async throws -> EtcdSnapshot {
-        var reader = ArchiveReader(archive, key: key, commands: commands)
+        var reader = ArchiveReader(archive, key: key)
         guard try await reader.nextFile()?.name == Self.metadata else {
             throw StatusError(.invalid, "the archive lacks \(Self.metadata)")
         }
@@ -103,7 +100,7 @@ public struct SnapshotArchive: Sendable {
 
     /// Reads the saved cluster from the start of an archive. Nothing of it is written to a disk.
     public func cluster(in archive: ByteStream, with key: AgeKey) async throws -> SavedCluster {
-        var reader = ArchiveReader(archive, key: key, commands: commands)
+        var reader = ArchiveReader(archive, key: key)
         var (cluster, size) = (SavedCluster(), Int64(0))
         while let file = try await reader.nextFile(), file.name != Self.database {
             // Objects come first, and take more memory once they are parsed.

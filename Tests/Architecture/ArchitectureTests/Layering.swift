@@ -66,7 +66,7 @@ extension Layering {
             pure("CorbelAPI", and: ["Synchronization"]),
             pure("APICore"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
             shell("Daemon", and: ["Glibc"]), shell("Effects"), shell("EffectsLinux", and: ["Glibc", "Dispatch"]),
-            shell("Networking", and: ["Glibc"]), shell("PKI"), shell("Components"),
+            shell("Networking", and: ["Glibc"]), shell("PKI"), shell("Components"), shell("XML"),
 
             pure("APIMachinery"), pure("ControlLoop"),
             shell("APIServer"), shell("ControllerRuntime"), shell("HTTPServer", and: ["Glibc"]), shell("KubeClient"),
@@ -75,7 +75,7 @@ extension Layering {
 
             pure("OCI"),
             shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Workers"), shell("Registry"),
-            shell("ImageFormat"), shell("RegistryClient"), shell("Snapshots"),
+            shell("ImageFormat"), shell("RegistryClient"), shell("Snapshots"), shell("Storage"),
 
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Alerts"), pure("FleetRollouts"), pure("Profiles"),
@@ -103,7 +103,7 @@ extension Layering {
         owners: [
             "Yams": "YAML", "CYaml": "YAML",
             "DequeModule": "ResourceStore",
-            "CCompression": "ImageFormat",
+            "CCompression": "ImageFormat", "CExpat": "XML",
             "GRDB": "StoreSQLite",
             "AsyncHTTPClient": "Networking", "NIOPosix": "Networking", "NIOWebSocket": "Networking",
             "NIOHTTPCompression": "Networking",
@@ -116,6 +116,7 @@ extension Layering {
         exceptions: [
             OwnerException(
                 library: "ArgumentParser", importer: "corbel", because: "a program declares its root command"),
+            OwnerException(library: "CCompression", importer: "Snapshots", because: "archives are gzip files"),
             OwnerException(library: "Crypto", importer: "Digests", because: "pure modules need SHA-256, but not PKI"),
             OwnerException(library: "NIOPosix", importer: "HTTPServer", because: "the server needs the event loops"),
         ],

@@ -16,7 +16,7 @@ import Workers
 @testable import Identity
 @testable import Packs
 @testable import Providers
-@testable import Registry
+@testable import Storage
 
 /// The clients of other servers. A sample is one response with everything that a client reads from any.
 extension FuzzTarget {
@@ -88,8 +88,10 @@ extension FuzzTarget {
         """
         200
 
+        <ListBucketResult>
         <Contents><Key>a</Key><Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>
         <IsTruncated>false</IsTruncated><NextContinuationToken>a</NextContinuationToken><UploadId>a</UploadId>
+        </ListBucketResult>
         """, "403\n\n<Error><Code>a</Code><Message>b</Message></Error>"
     ) { server in
         guard let location = S3Location("\(url)/bucket") else { preconditionFailure("the URL is valid") }

@@ -1,4 +1,5 @@
 import CorbelAPI
+import XML
 
 /// Domains of libvirt with QEMU. Each has an overlay of the image, and a `cidata` volume with its user data.
 ///
@@ -53,9 +54,9 @@ struct LibvirtProvider: MachineProvider {
     }
 
     /// Checks a template, and returns the description of its image.
-    private func image(of template: InstanceTemplate, _ virsh: Virsh) async throws -> XMLFragment {
+    private func image(of template: InstanceTemplate, _ virsh: Virsh) async throws -> XMLElement {
         try await virsh("net-info", "--network=\(template.network)")
-        let image = try await XMLFragment(virsh("vol-dumpxml", pool, "--vol=\(template.image)")[...])["volume"]
+        let image = try await XMLElement(document: virsh("vol-dumpxml", pool, "--vol=\(template.image)"))["volume"]
         guard image.type == "file" else {
             throw ProviderError(.invalid, "storage: \(settings.storage) must be a pool of files, such as a directory")
         }
@@ -67,19 +68,19 @@ struct LibvirtProvider: MachineProvider {
 
     /// A domain that has failed to start is defined again, since its template may request less by now.
     private func define(
-        _ request: InstanceRequest, beside image: XMLFragment, exists: Bool, _ virsh: Virsh
+        _ request: InstanceRequest, beside image: XMLElement, exists: Bool, _ virsh: Virsh
     ) async throws {
         var identity = ""
         if exists {
             let line = String(repairing: try await virsh("domuuid", request.name))
             identity = "<uuid>\(xml: String(line.prefix(36)))</uuid>"
         }
-        let host = try await XMLFragment(virsh("domcapabilities")[...])["domainCapabilities"]
+        let host = try await XMLElement(document: virsh("domcapabilities"))["domainCapabilities"]
         try await virsh.write(Self.domain(for: request, identity: identity, beside: image, on: host), to: "domain.xml")
         try await virsh("define", "domain.xml")
     }
 
-    private func createVolumes(for request: InstanceRequest, from image: XMLFragment, _ virsh: Virsh) async throws {
+    private func createVolumes(for request: InstanceRequest, from image: XMLElement, _ virsh: Virsh) async throws {
         let capacity = request.template.diskGiB.map { "\($0)GiB" } ?? image["capacity"].text
         let exists = ["exists already", "already exists"]
         try await virsh(
@@ -95,7 +96,7 @@ struct LibvirtProvider: MachineProvider {
 
     /// Disks are named by their paths, because libvirt's AppArmor profiles do not cover those named as volumes.
     private static func domain(
-        for request: InstanceRequest, identity: String, beside image: XMLFragment, on host: XMLFragment
+        for request: InstanceRequest, identity: String, beside image: XMLElement, on host: XMLElement
     ) -> String {
         let directory = image["target", "path"].text.split(separator: "/").dropLast().joined(separator: "/")
         let (path, template) = ("/\(directory)/\(request.name)", request.template)

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import XML
 
 /// Clones of a vSphere template, in one folder, where names are unique. They read their user data from `guestinfo`.
 ///
@@ -23,7 +24,7 @@ struct VSphereProvider: MachineProvider {
             }
             // A clone that cannot be powered on does not fail.
             guard let found = try await machine(named: request.name, session), found.power == .off else { return }
-            try await session.run("PowerOnVM_Task", on: XMLFragment(machine: found))
+            try await session.run("PowerOnVM_Task", on: XMLElement(machine: found))
         }
     }
 
@@ -34,8 +35,8 @@ struct VSphereProvider: MachineProvider {
     func delete(_ instance: Instance) async throws {
         try await signedIn { session in
             guard let found = try await machine(named: instance.name, session) else { return }
-            if found.power == .on { try await session.run("PowerOffVM_Task", on: XMLFragment(machine: found)) }
-            try await session.run("Destroy_Task", on: XMLFragment(machine: found))
+            if found.power == .on { try await session.run("PowerOffVM_Task", on: XMLElement(machine: found)) }
+            try await session.run("Destroy_Task", on: XMLElement(machine: found))
         }
     }
 
@@ -62,7 +63,7 @@ struct VSphereProvider: MachineProvider {
     /// Looks up all that a request names, and returns the template with the arguments that clone it.
     private func clone(
         for request: InstanceRequest, _ session: VSphereSession
-    ) async throws -> (source: XMLFragment, arguments: String) {
+    ) async throws -> (source: XMLElement, arguments: String) {
         let template = request.template
         let source = try await session.object(at: template.image, of: "VirtualMachine", missing: .imageNotFound)
         let folder = try await session.object(at: settings.folder, of: "Folder")
@@ -112,7 +113,7 @@ struct VSphereProvider: MachineProvider {
         }
     }
 
-    private static func growingDisk(among devices: [XMLFragment], to gibibytes: Int) throws -> String {
+    private static func growingDisk(among devices: [XMLElement], to gibibytes: Int) throws -> String {
         guard let disk = devices.first(where: { $0.schemaType == "VirtualDisk" }) else {
             throw ProviderError(.imageNotFound, "machineTemplate.image names a template without a disk")
         }
@@ -124,7 +125,7 @@ struct VSphereProvider: MachineProvider {
         return change("edit", "VirtualDisk", markup)
     }
 
-    private static func replacingCards(among devices: [XMLFragment], backing: String) -> String {
+    private static func replacingCards(among devices: [XMLElement], backing: String) -> String {
         let card = """
             <key>-1</key>\(backing)
             <connectable>

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import XML
 
 /// A session of the vSphere Web Services API. vCenter's REST API cannot set `guestinfo`, so this speaks SOAP.
 ///
@@ -13,13 +14,13 @@ struct VSphereSession: Sendable {
     ]
 
     private let provider: VSphereProvider
-    private var services = XMLFragment([])
+    private var services = XMLElement()
     private var cookie: String?
 
     /// Signs in.
     init(_ provider: VSphereProvider) async throws {
         self.provider = provider
-        let root = XMLFragment(ArraySlice("ServiceInstance".utf8), tag: "root type='ServiceInstance'")
+        let root = XMLElement("root", attributes: ["type": "ServiceInstance"], text: "ServiceInstance")
         services = try await call("RetrieveServiceContent", on: root)["returnval"]
         let (user, password) = (provider.credentials["username"] ?? "", provider.credentials["password"] ?? "")
         let login = "<userName>\(xml: user)</userName><password>\(xml: password)</password>"
@@ -34,7 +35,7 @@ struct VSphereSession: Sendable {
     /// - Parameter type: The type that the object must have.
     func object(
         at path: String, of type: String? = nil, missing: ProviderError.Reason = .invalid
-    ) async throws -> XMLFragment {
+    ) async throws -> XMLElement {
         let argument = "<inventoryPath>\(xml: path)</inventoryPath>"
         let object = try await call("FindByInventoryPath", on: services["searchIndex"], argument)["returnval"]
         if object.exists {
@@ -44,16 +45,16 @@ struct VSphereSession: Sendable {
         throw ProviderError(missing, "vCenter has nothing at \(path): give the full path, as `govc find /` prints it")
     }
 
-    func property(_ name: String, of object: XMLFragment) async throws -> XMLFragment {
+    func property(_ name: String, of object: XMLElement) async throws -> XMLElement {
         let selection = """
-            <propSet><type>\(object.type)</type><pathSet>\(name)</pathSet></propSet>
+            <propSet><type>\(xml: object.type)</type><pathSet>\(name)</pathSet></propSet>
             <objectSet>\(object.reference(as: "obj"))</objectSet>
             """
         return try await retrieve(selection)["returnval", "propSet", "val"]
     }
 
     /// Returns the virtual machines in a folder.
-    func machines(in folder: XMLFragment) async throws -> [Instance] {
+    func machines(in folder: XMLElement) async throws -> [Instance] {
         let selection = """
             <propSet><type>VirtualMachine</type><pathSet>name</pathSet><pathSet>runtime.powerState</pathSet></propSet>
             <objectSet>\(folder.reference(as: "obj"))<skip>true</skip>
@@ -74,7 +75,7 @@ struct VSphereSession: Sendable {
     }
 
     /// Starts a task, and waits up to ten minutes for it.
-    func run(_ method: String, on object: XMLFragment, _ arguments: String = "") async throws {
+    func run(_ method: String, on object: XMLElement, _ arguments: String = "") async throws {
         let task = try await call(method, on: object, arguments)["returnval"]
         for _ in 0..<300 {
             let info = try await property("info", of: task)
@@ -88,17 +89,17 @@ struct VSphereSession: Sendable {
         throw ProviderError(.unavailable, "\(method) is still running")
     }
 
-    private func retrieve(_ selection: String) async throws -> XMLFragment {
+    private func retrieve(_ selection: String) async throws -> XMLElement {
         try await call("RetrieveProperties", on: services["propertyCollector"], "<specSet>\(selection)</specSet>")
     }
 
-    private func call(_ method: String, on object: XMLFragment, _ arguments: String = "") async throws -> XMLFragment {
+    private func call(_ method: String, on object: XMLElement, _ arguments: String = "") async throws -> XMLElement {
         try await send(method, on: object, arguments).result
     }
 
     private func send(
-        _ method: String, on object: XMLFragment, _ arguments: String
-    ) async throws -> (result: XMLFragment, cookie: String?) {
+        _ method: String, on object: XMLElement, _ arguments: String
+    ) async throws -> (result: XMLElement, cookie: String?) {
         let envelope = """
             <Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/" xmlns:xsd="http://www.w3.org/2001/XMLSchema"
               xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance">
@@ -109,7 +110,7 @@ struct VSphereSession: Sendable {
         request.headers = [.init("content-type", "text/xml; charset=utf-8"), .init("soapaction", "urn:vim25/6.7")]
         if let cookie { request.headers.append(.init("cookie", cookie)) }
         let response = try await provider.client.send(request)
-        let body = XMLFragment(response.body[...])["Envelope", "Body"]
+        let body = XMLElement(document: response.body)["Envelope", "Body"]
         let (result, fault) = (body[method + "Response"], body["Fault"])
         guard result.exists else {
             let name = fault["detail"].children.first?.schemaType ?? "status \(response.status)"
@@ -124,10 +125,10 @@ struct VSphereSession: Sendable {
     }
 }
 
-extension XMLFragment {
+extension XMLElement {
     /// Creates the reference to a virtual machine of vSphere.
-    init(machine: Instance) { self.init(ArraySlice(machine.id.utf8), tag: "obj type='VirtualMachine'") }
+    init(machine: Instance) { self.init("obj", attributes: ["type": "VirtualMachine"], text: machine.id) }
 
     /// Returns this reference to an object of vSphere as an argument.
-    func reference(as name: String) -> String { "<\(name) type=\"\(self.type)\">\(markup)</\(name)>" }
+    func reference(as name: String) -> String { "<\(name) type=\"\(xml: self.type)\">\(markup)</\(name)>" }
 }

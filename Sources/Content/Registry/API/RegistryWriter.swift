@@ -3,6 +3,7 @@ import ContentStore
 import CorbelAPI
 import Effects
 import OCI
+import Storage
 
 /// Handles one authorized request that pushes or deletes.
 struct RegistryWriter {

@@ -1,13 +1,14 @@
 public import ContentStore
 public import CorbelAPI
 public import Effects
+public import Storage
 import Synchronization
 
 /// Storage in which each tenant may keep only so many bytes, and run only so many uploads at once.
 ///
 /// A tenant's size is measured every few seconds and counted in between. Hubs that share a bucket can therefore exceed
 /// a quota by what they receive in that time.
-public final class QuotaStorage: RegistryStorage {
+public final class QuotaStorage: FileStorage {
     private struct Account {
         var bytes: Int64 = 0
         /// The uptime until which `bytes` counts as current.
@@ -18,7 +19,7 @@ public final class QuotaStorage: RegistryStorage {
     /// What even an empty file takes of a disk, in bytes.
     private static let blockSize: Int64 = 4096
 
-    private let base: any RegistryStorage
+    private let base: any FileStorage
     private let time: any TimeSource
     private let tenant: @Sendable (TenantName) async throws -> Tenant?
     private let projects: @Sendable () async throws -> [String]

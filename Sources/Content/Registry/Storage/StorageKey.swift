@@ -1,4 +1,5 @@
 import OCI
+import Storage
 
 /// The layout of a registry's storage.
 ///

@@ -54,7 +54,7 @@ public struct HostSnapshots: Sendable {
     /// - Throws: ``EffectError`` (`noSpace`) if the archive would not leave the reserve free.
     func add(
         _ snapshot: EtcdSnapshot, of cluster: SavedCluster, database: String, credentials: [String: [UInt8]],
-        for recipient: AgeRecipient, commands: any CommandRunner
+        for recipient: AgeRecipient
     ) async throws -> EtcdSnapshot {
         try await files.makeDirectory(directory, mode: 0o700)
         let others = try await list().filter { $0.name != snapshot.name }
@@ -67,7 +67,7 @@ public struct HostSnapshots: Sendable {
         try await keep(only: (others.prefix(Self.limit - 1) + lastCopies).map(\.name))
         try await record.requireRoom(forSnapshotOf: Int64(try await files.entry(at: database)?.size ?? 0))
         let path = archivePath(of: snapshot.name)
-        let key = try await SnapshotArchive(files: files, commands: commands).write(
+        let key = try await SnapshotArchive(files: files).write(
             snapshot, of: cluster, database: database, credentials: credentials, to: path, for: recipient)
         let blob = try await Descriptor.describing(files.stream(path), as: .bytes)
         var taken = snapshot

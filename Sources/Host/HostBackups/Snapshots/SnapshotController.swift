@@ -180,8 +180,7 @@ public struct SnapshotController: Component {
             snapshot.omission = String("the archive lacks a part of its revision: \(error)".prefix(500))
         }
         _ = try await archives.add(
-            snapshot, of: described, database: saved ?? database, credentials: credentials, for: recipient,
-            commands: effects.commands)
+            snapshot, of: described, database: saved ?? database, credentials: credentials, for: recipient)
     }
 
     /// Adds a cluster's Secrets, a revision and its layers, all of which the site has without the hub.

@@ -3,7 +3,7 @@ import APIServer
 import CorbelAPI
 import OCI
 import PKI
-import Registry
+import Storage
 
 /// Rejects the errors in `spec.backup` that its schema cannot express.
 struct BackupPolicyAdmission: AdmissionPlugin {

@@ -1,6 +1,6 @@
 public import Administration
 import CorbelAPI
-import Registry
+import Storage
 
 extension HubBackupPolicy {
     private static let ranges = ["intervalMinutes": 0...44_640, "keep": 1...100]

@@ -1,7 +1,7 @@
 import CorbelAPI
 public import Effects
 import Networking
-public import Registry
+public import Storage
 
 /// The S3-compatible bucket that holds the registry, or backups. All paths are absolute.
 public struct BucketConfiguration: Sendable {

@@ -20,7 +20,7 @@ struct ArchiveFinder {
     var importer: SnapshotImporter {
         SnapshotImporter(
             of: EdgeCluster.key(namespace: connection.namespace, name: cluster), client: connection.client,
-            registry: connection.registry, format: SnapshotArchive(files: context.files, commands: SubprocessRunner()))
+            registry: connection.registry, format: SnapshotArchive(files: context.files))
     }
 
     /// Returns `nil` if there is nothing to import.

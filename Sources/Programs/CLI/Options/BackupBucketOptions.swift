@@ -2,8 +2,8 @@ import ArgumentParser
 import Effects
 import HubStorage
 import PKI
-import Registry
 import Reports
+import Storage
 
 /// The options for backups of a hub that are in S3-compatible storage.
 struct BackupBucketOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import HubStorage
-import Registry
+import Storage
 
 /// The options for keeping the hub's registry in S3-compatible storage.
 struct BucketOptions: ParsableArguments {

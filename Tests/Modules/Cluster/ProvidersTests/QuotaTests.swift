@@ -58,11 +58,9 @@ struct QuotaTests {
     private static func preparation(_ request: HTTPRequest, at type: ProviderType) -> String? {
         let body = String(decoding: request.body, as: UTF8.self)
         switch type {
-        case .aws where !body.contains("RunInstances"):
-            return """
-                <DescribeInstancesResponse/>
-                <DescribeImagesResponse><imagesSet><item/></imagesSet></DescribeImagesResponse>
-                """
+        case .aws where body.contains("DescribeInstances"): return "<DescribeInstancesResponse/>"
+        case .aws where body.contains("DescribeImages"):
+            return "<DescribeImagesResponse><imagesSet><item/></imagesSet></DescribeImagesResponse>"
         case .gcp where !request.url.hasSuffix("/instances") && !request.url.contains("/operations/"):
             return #"{"access_token": "token"}"#
         case .vsphere where !body.contains("<pathSet>info<"):

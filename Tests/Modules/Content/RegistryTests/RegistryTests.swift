@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import OCI
+import Storage
 import TestSupport
 import Testing
 

@@ -5,6 +5,7 @@ import EffectsLinux
 import OCI
 import Registry
 import ResourceStore
+import Storage
 import Synchronization
 import TestSupport
 import Testing

@@ -13,7 +13,7 @@ struct SnapshotArchiveTests {
     private static let cluster = SavedCluster(objects: [Unstructured(EdgeCluster(name: "shop"))], layers: [[1], []])
 
     private let files = LinuxFiles()
-    private let format = SnapshotArchive(files: LinuxFiles(), commands: SubprocessRunner())
+    private let format = SnapshotArchive(files: LinuxFiles())
 
     private static func bytes(_ count: Int) -> [UInt8] { (0..<count).map { UInt8($0 % 251) } }
 
@@ -106,7 +106,7 @@ struct SnapshotArchiveTests {
             _ = try await writeArchive(in: directory, for: identity)
             try await shell("KEY=\(identity.recipient); \(damage)", in: directory)
             if try await files.exists("\(directory)/tar") {
-                let blocks = try await GzipBlocks.compress(read("\(directory)/tar"), commands: SubprocessRunner())
+                let blocks = try GzipBlocks.compress(await read("\(directory)/tar"))
                 try await files.writeDurably("\(directory)/blocks", blocks, mode: 0o600)
                 try await shell("age -r \(identity.recipient) blocks > archive", in: directory)
             }
@@ -123,9 +123,9 @@ struct SnapshotArchiveTests {
     func refusesBomb() async throws {
         let commands = SubprocessRunner()
         let bomb = try await commands.run(Command("sh", ["-c", "head -c 9000000 /dev/zero | gzip -n"])).output[10...]
-        var member = Array(try await GzipBlocks.compress([1], commands: commands).prefix(16))
+        var member = Array(try GzipBlocks.compress([1]).prefix(16))
         member += [UInt8(bomb.count & 0xff), UInt8(bomb.count >> 8), 0, 0]
         member += bomb
-        await #expect(throws: StatusError.self) { try await GzipBlocks.expandFirst(of: &member, commands: commands) }
+        #expect(throws: StatusError.self) { try GzipBlocks.expandFirst(of: &member) }
     }
 }

@@ -22,8 +22,7 @@ struct SnapshotCopierTests {
         snapshot.siteID = site
         snapshot.completedAt = Timestamp(seconds: Int64(number))
         _ = try await archives.add(
-            snapshot, of: SavedCluster(), database: "/db", credentials: [:], for: AgeIdentity().recipient,
-            commands: SubprocessRunner())
+            snapshot, of: SavedCluster(), database: "/db", credentials: [:], for: AgeIdentity().recipient)
     }
 
     @Test("Archives that were requested, or are from before a restore, stay until they are copied")

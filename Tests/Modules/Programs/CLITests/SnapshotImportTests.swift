@@ -40,7 +40,7 @@ struct SnapshotImportTests {
         let objects = [Unstructured(cluster), Unstructured(revision)] + secrets.map { Unstructured($0) }
         try await hub.write("key", identity.secretText)
         try await hub.write("db", "data")
-        _ = try await SnapshotArchive(files: LinuxFiles(), commands: SubprocessRunner()).write(
+        _ = try await SnapshotArchive(files: LinuxFiles()).write(
             snapshot, of: SavedCluster(objects: objects), database: hub.directory + "/db", credentials: [:],
             to: hub.directory + "/archive", for: identity.recipient)
         var host = EdgeHost(namespace: "default", name: "new")

@@ -1,5 +1,6 @@
 import CorbelAPI
 import ResourceStore
+import Storage
 
 /// The files of a ``ReplicatedStorage`` in a store, under keys that no API serves. A value is a line with the file's
 /// size and time, followed by its content unless it is a blob.

@@ -3,13 +3,14 @@ import CorbelAPI
 public import Effects
 import OCI
 public import ResourceStore
+public import Storage
 import Synchronization
 
 /// Storage that the servers of one store share without a bucket. The store has the manifests, the tags and the list of
 /// blobs. Each server has the blobs in a directory, and a blob is listed only once a second server has it too.
 ///
 /// An upload can be continued only at the server that has started it.
-public final class ReplicatedStorage: RegistryStorage {
+public final class ReplicatedStorage: FileStorage {
     /// How long a new copy may wait for the second one, after which its blob is listed.
     private static let listingDelay = Duration.seconds(900)
 

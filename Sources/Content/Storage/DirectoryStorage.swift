@@ -1,24 +1,36 @@
-import ContentStore
+public import ContentStore
 import CorbelAPI
-import Effects
+public import Effects
 import Synchronization
 
 /// Storage in a local directory. An upload is a file that is flushed and then renamed.
-struct DirectoryStorage: RegistryStorage {
+public struct DirectoryStorage: FileStorage {
     private static let chunkSize = 256 << 10
     /// The bytes that uploads leave free for the store and the logs; on a small disk, a twentieth of it.
     private static let reservedBytes: Int64 = 256 << 20
 
-    let root: String
-    let disk: any FileStore
+    private let root: String
+    private let disk: any FileStore
 
-    var isShared: Bool { false }
-
-    func file(_ key: String) async throws -> StoredFile? {
-        try await Self.mappingErrors { try await disk.entry(at: path(key)) }.map { StoredFile(key: key, $0) }
+    /// - Parameter root: The directory, which is created with its first file.
+    public init(root: String, disk: any FileStore) {
+        self.root = root
+        self.disk = disk
     }
 
-    func files(below directory: String) async throws -> [StoredFile] {
+    public var isShared: Bool { false }
+
+    public func file(_ key: String) async throws -> StoredFile? {
+        let entry = try await mappingErrors { try await disk.entry(at: path(key)) }
+        return entry.flatMap { $0.kind == .directory ? nil : StoredFile(key: key, $0) }
+    }
+
+    /// Returns the files directly in the directory, sorted by name.
+    public func topLevelFiles() async throws -> [StoredFile] {
+        try await entries(of: "").filter { $0.kind == .file }.map { StoredFile(key: $0.name, $0) }
+    }
+
+    public func files(below directory: String) async throws -> [StoredFile] {
         var found: [StoredFile] = []
         var pending = [directory]
         while let parent = pending.popLast() {
@@ -31,17 +43,16 @@ struct DirectoryStorage: RegistryStorage {
     }
 
     private func entries(of directory: String) async throws -> [FileEntry] {
-        guard try await file(directory) != nil else { return [] }
-        return try await Self.mappingErrors { try await disk.list(path(directory)) }
+        try await mappingErrors { try await disk.exists(path(directory)) ? disk.list(path(directory)) : [] }
     }
 
-    func read(_ key: String, from offset: Int64) async throws -> ByteStream {
+    public func read(_ key: String, from offset: Int64) async throws -> ByteStream {
         guard let size = try await file(key)?.size else { throw StatusError(.notFound, "\(key) does not exist") }
         let position = Mutex(offset)
         return ByteStream(unfolding: {
             let start = position.withLock { $0 }
             guard start < size else { return nil }
-            let chunk = try await Self.mappingErrors {
+            let chunk = try await mappingErrors {
                 try await disk.read(path(key), at: start, count: min(Self.chunkSize, Int(size - start)))
             }
             position.withLock { $0 += Int64(chunk.count) }
@@ -49,21 +60,23 @@ struct DirectoryStorage: RegistryStorage {
         })
     }
 
-    func write(_ key: String, _ bytes: [UInt8]) async throws {
-        try await Self.mappingErrors {
+    public func write(_ key: String, _ bytes: [UInt8]) async throws {
+        try await mappingErrors {
             try await makeParent(of: key)
             try await disk.writeDurably(path(key), bytes, mode: 0o600)
         }
     }
 
-    func remove(_ key: String) async throws { try await Self.mappingErrors { try await disk.remove(path(key)) } }
+    public func remove(_ key: String) async throws { try await mappingErrors { try await disk.remove(path(key)) } }
 
-    func size(ofUpload key: String) async throws -> Int64? { try await file(key)?.size }
+    public func size(ofUpload key: String) async throws -> Int64? { try await file(key)?.size }
 
-    func readUpload(_ key: String, from offset: Int64) async throws -> ByteStream { try await read(key, from: offset) }
+    public func readUpload(_ key: String, from offset: Int64) async throws -> ByteStream {
+        try await read(key, from: offset)
+    }
 
-    func append(_ chunks: ByteStream, toUpload key: String) async throws {
-        let reserve = try await Self.mappingErrors {
+    public func append(_ chunks: ByteStream, toUpload key: String) async throws {
+        let reserve = try await mappingErrors {
             try await makeParent(of: key)
             try await disk.appendLazily(path(key), [], mode: 0o600)
             return min(Self.reservedBytes, try await disk.totalBytes(at: root) / 20)
@@ -78,7 +91,7 @@ struct DirectoryStorage: RegistryStorage {
     }
 
     private func append(_ chunk: [UInt8], to key: String, leaving reserve: Int64) async throws {
-        try await Self.mappingErrors {
+        try await mappingErrors {
             guard try await disk.freeBytes(at: root) - Int64(chunk.count) >= reserve else {
                 throw EffectError(.noSpace, "\(reserve) bytes must remain free")
             }
@@ -86,14 +99,14 @@ struct DirectoryStorage: RegistryStorage {
         }
     }
 
-    func commitUpload(_ key: String, as target: String) async throws {
-        try await Self.mappingErrors {
+    public func commitUpload(_ key: String, as target: String) async throws {
+        try await mappingErrors {
             try await disk.synchronize(path(key))
             try await disk.rename(path(key), to: path(target))
         }
     }
 
-    func removeUpload(_ key: String) async throws { try await remove(key) }
+    public func removeUpload(_ key: String) async throws { try await remove(key) }
 
     private func path(_ key: String) -> String { "\(root)/\(key)" }
 
@@ -101,13 +114,12 @@ struct DirectoryStorage: RegistryStorage {
         try await disk.makeDirectory(path(key.split(separator: "/").dropLast().joined(separator: "/")), mode: 0o700)
     }
 
-    private static func mappingErrors<Value>(_ body: () async throws -> Value) async throws -> Value {
+    private func mappingErrors<Value>(_ body: () async throws -> Value) async throws -> Value {
         do {
             return try await body()
         } catch let error as EffectError where error.code == .noSpace {
             throw StatusError(
-                .requestEntityTooLarge,
-                "the registry's disk is full (\(error)): delete unused content, or enlarge the disk")
+                .requestEntityTooLarge, "the disk of \(root) is full (\(error)): delete unused files, or enlarge it")
         } catch let error as EffectError {
             throw StatusError(error.code == .notFound ? .notFound : .internalError, error.message)
         }

@@ -1,11 +1,11 @@
 public import ContentStore
 public import CorbelAPI
 
-/// Where a ``Registry`` keeps its files: a directory, or a bucket. Keys are relative paths.
+/// Where the registry, snapshots and backups keep their files: a directory, or a bucket. Keys are relative paths.
 ///
 /// A file is absent or complete, even after a crash. Failures are `StatusError`s; `requestEntityTooLarge` means that
 /// the storage is full.
-public protocol RegistryStorage: Sendable {
+public protocol FileStorage: Sendable {
     /// Whether other processes write to the storage too.
     var isShared: Bool { get }
 
@@ -40,7 +40,7 @@ public protocol RegistryStorage: Sendable {
     func removeUpload(_ key: String) async throws
 }
 
-/// A file in a ``RegistryStorage``.
+/// A file in a ``FileStorage``.
 public struct StoredFile: Sendable, Hashable {
     public var key: String
     /// The size in bytes.
@@ -49,12 +49,18 @@ public struct StoredFile: Sendable, Hashable {
     public var modified: Timestamp
 
     /// The last component of the key.
-    var name: String { String(key.split(separator: "/").last ?? "") }
+    public var name: String { String(key.split(separator: "/").last ?? "") }
+
+    public init(key: String, size: Int64, modified: Timestamp) {
+        self.key = key
+        self.size = size
+        self.modified = modified
+    }
 }
 
-extension RegistryStorage {
+extension FileStorage {
     /// Returns the content of a small file; `nil` if there is none.
-    func bytes(_ key: String) async throws -> [UInt8]? {
+    public func bytes(_ key: String) async throws -> [UInt8]? {
         do {
             var bytes: [UInt8] = []
             for try await chunk in try await read(key, from: 0) { bytes += chunk }
@@ -65,8 +71,4 @@ extension RegistryStorage {
             return nil
         }
     }
-}
-
-extension AsyncThrowingStream where Element == [UInt8], Failure == any Error {
-    static var empty: Self { Self { $0.finish() } }
 }

@@ -13,7 +13,9 @@ public struct S3Location: Sendable, Hashable, LosslessStringConvertible {
     public init?(_ url: String) {
         let form = /(https?):\/\/([^\/@?#\s]+)\/([a-z0-9.-]+)((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/?/
         guard ServerURL(url) != nil, let match = url.wholeMatch(of: form) else { return nil }
-        (scheme, host, bucket) = (String(match.1), String(match.2), String(match.3))
+        scheme = String(match.1)
+        host = String(match.2)
+        bucket = String(match.3)
         prefix = match.4.isEmpty ? "" : "\(match.4.dropFirst())/"
     }
 

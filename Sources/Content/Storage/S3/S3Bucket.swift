@@ -1,8 +1,9 @@
 import ContentStore
 import CorbelAPI
 import Effects
+import XML
 
-/// The requests of the S3 API that the registry uses. Keys contain nothing that URLs or XML have to escape.
+/// The requests of the S3 API that ``S3Storage`` uses. Keys contain nothing that URLs have to escape.
 struct S3Bucket: Sendable {
     /// Copying a part or completing an object may take long.
     private static let timeout = Duration.seconds(300)
@@ -21,44 +22,49 @@ struct S3Bucket: Sendable {
         var query = ["list-type": "2", "prefix": location.prefix + prefix, "max-keys": onlyFirst ? "1" : "1000"]
         for _ in 0..<Self.pageLimit where files.count <= Self.pageLimit * 1000 {
             let page = try await send("GET", nil, query: query)
-            files += page.elements("Contents").compactMap(file(listedAs:))
-            guard !onlyFirst, page.elements("IsTruncated") == ["true"],
-                let token = page.elements("NextContinuationToken").first
-            else { return files.sorted { $0.key < $1.key } }
-            query["continuation-token"] = String(token).replacing("&amp;", with: "&")
+            // An empty list would make every file count as lost.
+            guard page.name == "ListBucketResult" else {
+                throw StatusError(
+                    .serviceUnavailable, "\(location) did not respond with a list: check the bucket's URL")
+            }
+            files += page.children.filter { $0.name == "Contents" }.compactMap(file(listedAs:))
+            guard !onlyFirst, page["IsTruncated"].text == "true", page["NextContinuationToken"].exists else {
+                return files.sorted { $0.key < $1.key }
+            }
+            query["continuation-token"] = page["NextContinuationToken"].text
         }
         throw StatusError(.serviceUnavailable, "the list of the bucket \(location.bucket) does not end")
     }
 
-    private func file(listedAs entry: Substring) -> StoredFile? {
-        guard let key = entry.elements("Key").first, key.last != "/",
-            let size = entry.elements("Size").first.flatMap({ Int64($0) }), (0...1 << 50).contains(size),
-            let modified = entry.elements("LastModified").first.flatMap({ Timestamp(rfc3339: String($0)) })
+    private func file(listedAs entry: XMLElement) -> StoredFile? {
+        let key = entry["Key"].text
+        guard (key.last ?? "/") != "/", let size = Int64(entry["Size"].text), (0...1 << 50).contains(size),
+            let modified = Timestamp(rfc3339: entry["LastModified"].text)
         else { return nil }
         return StoredFile(key: String(key.dropFirst(location.prefix.count)), size: size, modified: modified)
     }
 
     func read(_ key: String, from offset: Int64) async throws -> ByteStream {
         var request = request("GET", key, fields: offset > 0 ? ["range": "bytes=\(offset)-"] : [:])
-        (request.isBulk, request.idleTimeout) = (true, .seconds(60))
+        request.isBulk = true
+        request.idleTimeout = .seconds(60)
         let response = try await http.open(request)
         if response.status == (offset > 0 ? 206 : 200) { return response.body }
         let body = try await response.body.nextChunk() ?? []
         if response.status == 416 { return .empty }
-        throw failure(response.status, String(repairing: body)[...], of: request)
+        throw failure(response.status, XMLElement(document: body)["Error"], of: request)
     }
 
     /// Creates the object `target` from `parts` without downloading them. All parts but the last have at least 5 MiB.
     func concatenate(_ parts: [String], as target: String) async throws {
-        let id = String(try await send("POST", target, query: ["uploads": ""]).elements("UploadId").first ?? "")
+        let id = try await send("POST", target, query: ["uploads": ""])["UploadId"].text
         do {
             var list = ""
             for (number, part) in zip(1..., parts) {
                 let result = try await send(
                     "PUT", target, query: ["partNumber": "\(number)", "uploadId": id],
                     fields: ["x-amz-copy-source": path(of: part)])
-                let tag = result.elements("ETag").first ?? ""
-                list += "<Part><PartNumber>\(number)</PartNumber><ETag>\(tag)</ETag></Part>"
+                list += "<Part><PartNumber>\(number)</PartNumber><ETag>\(result["ETag"].markup)</ETag></Part>"
             }
             let body = Array("<CompleteMultipartUpload>\(list)</CompleteMultipartUpload>".utf8)
             try await send("POST", target, query: ["uploadId": id], body: body)
@@ -69,20 +75,20 @@ struct S3Bucket: Sendable {
         }
     }
 
-    /// Sends a request for an object, or for the bucket if `key` is `nil`, and returns the body of the response.
+    /// Sends a request for an object, or for the bucket if `key` is `nil`, and returns the response's root element.
     @discardableResult
     func send(
         _ method: String, _ key: String?, query: [String: String] = [:], fields: [String: String] = [:],
         body: [UInt8] = []
-    ) async throws -> Substring {
+    ) async throws -> XMLElement {
         let request = request(method, key, query: query, fields: fields, body: body)
         let response = try await http.send(request, limit: 4 << 20)
-        let text = String(repairing: response.body)[...]
-        // A copy that fails after it has started has the status 200.
-        guard (200..<300).contains(response.status), text.elements("Error").isEmpty else {
-            throw failure(response.status, text, of: request)
+        // A slow copy has the status 200 even if it fails, and keeps its connection alive with leading spaces.
+        let document = XMLElement(document: Array(response.body.drop { $0 <= UInt8(ascii: " ") }))
+        guard (200..<300).contains(response.status), !document["Error"].exists else {
+            throw failure(response.status, document["Error"], of: request)
         }
-        return text
+        return document.children.first ?? XMLElement()
     }
 
     private func path(of key: String?) -> String {
@@ -102,8 +108,8 @@ struct S3Bucket: Sendable {
     }
 
     /// Returns the error for a response. A refusal concerns the hub's credentials, and not those of its client.
-    private func failure(_ status: Int, _ body: Substring, of request: HTTPRequest) -> StatusError {
-        let code = body.elements("Code").first ?? ""
+    private func failure(_ status: Int, _ error: XMLElement, of request: HTTPRequest) -> StatusError {
+        let code = error["Code"].text
         let reason: StatusError.Reason =
             switch status {
             case 404 where code != "NoSuchBucket": .notFound
@@ -113,15 +119,6 @@ struct S3Bucket: Sendable {
         return StatusError(
             reason,
             "the bucket \(location) responded to \(request.method) with status \(status) \(code): "
-                + String(body.elements("Message").first ?? "no message"))
-    }
-}
-
-extension Substring {
-    /// Returns the content of the XML elements with this name, which have no attributes.
-    fileprivate func elements(_ name: String) -> [Substring] {
-        utf8.split(separator: "<\(name)>".utf8, omittingEmptySubsequences: false).dropFirst().map { rest in
-            Substring(rest[..<(rest.firstRange(of: "</\(name)>".utf8)?.lowerBound ?? rest.endIndex)])
-        }
+                + (error["Message"].exists ? error["Message"].text : "no message"))
     }
 }
