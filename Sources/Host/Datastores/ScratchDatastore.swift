@@ -13,3 +13,15 @@ public protocol ScratchDatastore: Sendable {
     /// Saves a snapshot of the instance. The file appears only once it is complete.
     func saveSnapshot(to path: String) async throws
 }
+
+extension ScratchDatastore {
+    /// Returns the API server's `--etcd-prefix` with a final slash, usually `/registry/`; `nil` if the datastore lacks
+    /// the namespace kube-system, which every cluster has.
+    public func rootOfObjects() async throws -> String? {
+        let name = "namespaces/kube-system"
+        if try await keys(below: "/registry/" + name).contains("/registry/" + name) { return "/registry/" }
+        // Longer keys are those of objects in a namespace with the name `namespaces`.
+        let key = try await keys(below: "/").filter { $0.hasSuffix("/" + name) }.min { $0.count < $1.count }
+        return key.map { String($0.dropLast(name.count)) }
+    }
+}

@@ -4,9 +4,8 @@ import HostStateMachine
 import SiteServices
 
 /// Takes away in a snapshot what the kubelets of all other hosts could do. Any of them may have been revoked since. The
-/// site's leader admits the current members after the pivot (docs/decisions/revocation.md).
+/// site's leader admits the current members after the pivot (docs/decisions/host-ca.md).
 struct FormerKubelets {
-    private static let policyKey = "\(ObsoleteKeys.root)validatingadmissionpolicies/\(NodeAccess.policyName)"
     /// The tag of `spec.nodeName` in a pod's protobuf encoding: field 10, with a length.
     private static let nodeNameTag: UInt8 = 10 << 3 | 2
 
@@ -15,11 +14,15 @@ struct FormerKubelets {
     /// The UID of the restore.
     let id: String
     let now: Timestamp
+    /// The prefix of the keys of all objects.
+    let root: String
+
+    private var policyKey: String { "\(root)validatingadmissionpolicies/\(NodeAccess.policyName)" }
 
     /// Call it while the snapshot still has its Nodes.
     func exclude(from datastore: any ScratchDatastore) async throws {
         try await restrictPolicy(in: datastore)
-        let prefix = ObsoleteKeys.root + "minions/"
+        let prefix = root + "minions/"
         let nodes = try await datastore.keys(below: prefix).map { String($0.dropFirst(prefix.count)) }
         let bindings = nodes.filter { $0 != firstHost }.map { node in
             [Self.nodeNameTag, UInt8(truncatingIfNeeded: node.utf8.count)] + node.utf8
@@ -27,7 +30,7 @@ struct FormerKubelets {
         guard !bindings.isEmpty else { return }
         // A kubelet reads the Secrets of the pods that are bound to its node.
         var bound: [String] = []
-        try await datastore.forEachValue(below: ObsoleteKeys.root + "pods/") { key, pod in
+        try await datastore.forEachValue(below: root + "pods/") { key, pod in
             if bindings.contains(where: { pod.firstRange(of: $0) != nil }) { bound.append(key) }
         }
         try await datastore.remove(bound)
@@ -48,7 +51,7 @@ struct FormerKubelets {
             object.json["metadata", "generation"] = 1
             // API servers read JSON as well as protobuf.
             try await datastore.setValue(
-                of: "\(ObsoleteKeys.root)\(plural)/\(object.name)", to: object.json.encodedText)
+                of: "\(root)\(plural)/\(object.name)", to: object.json.encodedText)
         }
     }
 
@@ -56,7 +59,7 @@ struct FormerKubelets {
     private func restrictPolicy(in datastore: any ScratchDatastore) async throws {
         // An API server that encrypts this kind may refuse plain text, and would then admit no request.
         guard try await encryptsPolicies(datastore) == false else {
-            return try await datastore.remove([Self.policyKey])
+            return try await datastore.remove([policyKey])
         }
         try await store([NodeAccess.Rules(members: [firstHost]).policy[0]], in: datastore)
     }
@@ -64,8 +67,8 @@ struct FormerKubelets {
     /// Returns `nil` if the snapshot has no policy, as with Kubernetes 1.29.
     private func encryptsPolicies(_ datastore: any ScratchDatastore) async throws -> Bool? {
         var isEncrypted: Bool?
-        try await datastore.forEachValue(below: Self.policyKey) { key, value in
-            if key == Self.policyKey { isEncrypted = value.starts(with: "k8s:enc:".utf8) }
+        try await datastore.forEachValue(below: policyKey) { key, value in
+            if key == policyKey { isEncrypted = value.starts(with: "k8s:enc:".utf8) }
         }
         return isEncrypted
     }

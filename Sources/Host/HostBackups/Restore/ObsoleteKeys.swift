@@ -1,10 +1,9 @@
 import CorbelAPI
+import Datastores
 
 /// Selects what a restore removes from a snapshot before any API server reads it, so that none of it ever acts
-/// (docs/decisions/restore-on-the-host.md). It goes by keys alone, since values may be encrypted.
+/// (docs/decisions/restore.md). It goes by keys alone, since values may be encrypted.
 public struct ObsoleteKeys: Sendable {
-    /// The prefix of the keys of all objects.
-    static let root = "/registry/"
     private static let clusterAPIGroups = [
         APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure, APIGroup.providers,
     ]
@@ -20,17 +19,19 @@ public struct ObsoleteKeys: Sendable {
         self.cluster = cluster
     }
 
-    /// Returns those of a snapshot's keys that have to be removed.
-    func select(from keys: [String]) -> [String] {
+    /// Removes them from a snapshot.
+    ///
+    /// - Parameter root: The prefix of the keys of all objects.
+    func remove(from datastore: any ScratchDatastore, below root: String) async throws {
+        let keys = try await datastore.keys(below: root).map { String($0.dropFirst(root.count)) }
         // A site of 0.1.0 has its objects in the project's namespace.
         let obsolete = Set([namespace, ObjectName.reservedNamespace].flatMap { select(from: keys, in: $0) })
-        return keys.filter(obsolete.contains)
+        try await datastore.remove(obsolete.sorted().map { root + $0 })
     }
 
     private func select(from keys: [String], in namespace: String) -> [String] {
         func names(below prefix: String) -> [String] {
-            let full = Self.root + prefix
-            return keys.filter { $0.hasPrefix(full) }.map { String($0.dropFirst(full.count)) }
+            keys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
         }
         // The API server stores Nodes under their former name.
         let hosts = names(below: "minions/")
@@ -44,7 +45,7 @@ public struct ObsoleteKeys: Sendable {
         }
         let secrets = Set(configs.filter(isOfCluster).map { ObjectName.bootstrapSecret($0) })
         return keys.filter { key in
-            let parts = key.dropFirst(Self.root.count).split(separator: "/").map(String.init)
+            let parts = key.split(separator: "/").map(String.init)
             guard let first = parts.first, let name = parts.last, parts.count > 1 else { return false }
             switch first {
             case "minions", "csinodes", "masterleases": return true

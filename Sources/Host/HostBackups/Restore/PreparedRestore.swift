@@ -63,14 +63,14 @@ public struct PreparedRestore: Sendable {
     public func prepare(
         from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys, on host: String
     ) async throws {
-        let others = FormerKubelets(firstHost: host, id: id, now: effects.time.now)
-        try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot, id] datastore in
+        let now = effects.time.now
+        try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot, id] datastore, root in
+            let others = FormerKubelets(firstHost: host, id: id, now: now, root: root)
             try await others.exclude(from: datastore)
             if obsolete.restoresVolumes {
                 try await others.store(RestoreGate.policy(ofClusterRestore: id), in: datastore)
             }
-            let keys = try await datastore.keys(below: ObsoleteKeys.root)
-            try await datastore.remove(obsolete.select(from: keys))
+            try await obsolete.remove(from: datastore, below: root)
             try await datastore.saveSnapshot(to: snapshot)
         }
         try await trial.removeData()
@@ -94,7 +94,7 @@ public struct PreparedRestore: Sendable {
             let datastore = effects.datastore(of: distribution, at: trial.address)
             try await trial.removeData()
             try await datastore.serve(snapshot: snapshot, in: trial.scratch) { [snapshot] scratch in
-                try await scratch.remove(obsolete.select(from: scratch.keys(below: ObsoleteKeys.root)))
+                try await obsolete.remove(from: scratch, below: "/registry/")
                 try await scratch.saveSnapshot(to: snapshot + ".new")
             }
             try await effects.files.rename(snapshot + ".new", to: snapshot)

@@ -11,8 +11,6 @@ import Snapshots
 /// Proves that the archive of a snapshot can bring its cluster back: it opens, has the cluster's CA, and a scratch
 /// datastore serves its objects. Drills and the preparation of a restore both do this.
 struct SnapshotTrial: Sendable {
-    /// The key of an object that every cluster has.
-    private static let systemNamespace = "/registry/namespaces/kube-system"
     /// The most copies of the data that are on the disk at once: opened, served, and saved again.
     private static let copies: Int64 = 3
 
@@ -28,12 +26,12 @@ struct SnapshotTrial: Sendable {
     /// The directory with the snapshot's CAs and keys.
     var credentials: String { "\(content)/\(SnapshotArchive.credentials)" }
 
-    /// Runs the trial, and passes the scratch datastore to `body`.
+    /// Runs the trial, and passes the scratch datastore to `body`, with the prefix of the keys of its objects.
     ///
     /// - Throws: ``HostFailure``.
     func run(
         _ archive: String, with key: AgeKey, of cluster: String,
-        then body: @escaping @Sendable (any ScratchDatastore) async throws -> Void = { _ in }
+        then body: @escaping @Sendable (any ScratchDatastore, _ root: String) async throws -> Void = { _, _ in }
     ) async throws {
         try await HostFailure.mapping {
             let snapshot = try await open(archive, with: key)
@@ -44,10 +42,10 @@ struct SnapshotTrial: Sendable {
             try await requireEncryptionKey(of: source)
             let client = effects.datastore(of: source, at: address)
             try await client.serve(snapshot: database, in: scratch) { datastore in
-                guard try await datastore.keys(below: Self.systemNamespace).contains(Self.systemNamespace) else {
+                guard let root = try await datastore.rootOfObjects() else {
                     throw HostFailure(.invalid, "the snapshot lacks the namespace kube-system")
                 }
-                try await body(datastore)
+                try await body(datastore, root)
             }
         }
     }
@@ -62,7 +60,7 @@ struct SnapshotTrial: Sendable {
         try await removeData()
         try await effects.files.makeDirectory(directory, mode: 0o700)
         let (free, reserve) = (try await effects.files.freeBytes(at: directory), DiskBudget.reserve)
-        let archive = SnapshotArchive(files: effects.files, commands: effects.commands)
+        let archive = SnapshotArchive(files: effects.files)
         return try await archive.open(path, with: key, into: content) { size in
             guard Self.copies * size > free - reserve else { return }
             throw HostFailure(

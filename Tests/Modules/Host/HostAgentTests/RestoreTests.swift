@@ -64,6 +64,22 @@ struct RestoreTests {
         }
     }
 
+    @Test("A cluster with its own --etcd-prefix is restored like any other")
+    func findsPrefix() async throws {
+        try await ScratchDirectory.with { directory in
+            let host = try SnapshotHost(directory)
+            let kept = Self.kept + ["configmaps/namespaces/kube-system"]
+            let archive = try await host.takeSnapshot("shop.one", of: kept + Self.obsolete, below: "/k8s/shop")
+            try await PreparedRestore(id: "r-1", configuration: host.configuration, effects: host.effects).prepare(
+                from: archive, with: .identity(host.identity),
+                removing: ObsoleteKeys(namespace: "edge", cluster: "shop"), on: "a")
+            try await host.etcd.serve(snapshot: "\(directory)/restore/r-1/datastore.db", in: "\(directory)/check") {
+                let keys = try await $0.keys(below: "/")
+                #expect(keys == kept.map { "/k8s/shop/\($0)" }.sorted())
+            }
+        }
+    }
+
     @Test("A restored cluster has the pods of its first host alone, and its policy refuses other kubelets")
     func excludesFormerKubelets() async throws {
         try await ScratchDirectory.with { directory in
@@ -202,7 +218,7 @@ private struct SnapshotHost {
 
     /// Returns the path of the archive of an etcd with these keys.
     func takeSnapshot(
-        _ name: String, of keys: [String], values: [String: String] = [:],
+        _ name: String, of keys: [String], below root: String = "/registry", values: [String: String] = [:],
         credentials: [String: [UInt8]] = ["ca.crt": [1], Hardening.encryptionFile: [2]]
     ) async throws -> String {
         let script = """
@@ -214,7 +230,7 @@ private struct SnapshotHost {
             etcdctl txn --interactive=false
             etcdctl snapshot save source.db
             """
-        let input = "\n" + keys.map { "put /registry/\($0) \"\(values[$0] ?? "value")\"\n" }.joined() + "\n\n"
+        let input = "\n" + keys.map { "put \(root)/\($0) \"\(values[$0] ?? "value")\"\n" }.joined() + "\n\n"
         let result = try await Programs().run(
             Command("sh", ["-c", script], workingDirectory: directory, input: Array(input.utf8)))
         try #require(result.isSuccess, "\(result.failureReason)")
@@ -222,7 +238,7 @@ private struct SnapshotHost {
         snapshot.clusterName = "shop"
         _ = try await snapshots.add(
             snapshot, of: SavedCluster(), database: "\(directory)/source.db", credentials: credentials,
-            for: identity.recipient, commands: Programs())
+            for: identity.recipient)
         return snapshots.archivePath(of: name)
     }
 }
