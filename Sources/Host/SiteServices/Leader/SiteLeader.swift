@@ -85,14 +85,14 @@ public struct SiteLeader: Sendable {
                 leadership.endTerm()
             }
             // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
-            let term = LeadershipTerm(transitions: transitions)
-            try await runtime.run([Service("site controllers") { try await lead(site, term) }])
+            try await runtime.run([Service("site controllers") { try await lead(site, after: transitions) }])
         }
     }
 
-    private func lead(_ site: any ResourceClient, _ term: LeadershipTerm) async throws {
+    private func lead(_ site: any ResourceClient, after transitions: Int) async throws {
         // The leader may be the first host with another version of Corbel.
         try await SiteKinds(site: site, logger: logger).define()
+        let term = try await site.term(of: registration.name, holding: Self.lease, after: transitions)
         let migrator = NamespaceMigrator(project: registration.namespace, site: site)
         try await migrator.adoptNewSite()
         var failure: (error: any Error, uptime: Duration)?
