@@ -34,6 +34,7 @@ enum LayerReadiness {
             let isRetrying = count(object, "failed") > 0 && !ends.contains { $0.type.rawValue == "Complete" }
             return isRetrying ? "a pod of it has failed" : nil
         }
+        if object.groupKind == .volumeClaim { return object.awaitsExpansion ? "its volume is not expanded yet" : nil }
         if object.hasKind(Pod.groupKind) { return Pod(object).phase == "Failed" ? "it has failed" : nil }
         guard LayerPlan.place(of: object.groupKind) >= .customResource, !isStopped(object) else { return nil }
         return object.conditions.first { [.ready, .available].contains($0.type) && $0.status != .isTrue }.map {

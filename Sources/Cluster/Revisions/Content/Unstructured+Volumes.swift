@@ -14,6 +14,17 @@ extension Unstructured {
         set { json["spec", "resources", "requests", "storage"] = newValue }
     }
 
+    /// Whether a claim's volume is still smaller than requested. One whose file system grows only when a pod next
+    /// mounts it counts as expanded.
+    public var awaitsExpansion: Bool {
+        let sizes = [status["capacity"], spec["resources", "requests"]].compactMap {
+            ResourceAmounts(json: $0).thousandths["storage"]
+        }
+        let states = conditions.filter { $0.status == .isTrue }.map(\.type.rawValue)
+        let awaitsMount = states.contains("FileSystemResizePending") && !states.contains("NodeResizeError")
+        return sizes.count == 2 && sizes[0] < sizes[1] && !awaitsMount
+    }
+
     /// The `volumeClaimTemplates` of a StatefulSet; empty for other kinds.
     public var claimTemplates: [Unstructured] {
         guard hasKind(GroupKind(APIGroup.apps, "StatefulSet")) else { return [] }

@@ -18,6 +18,20 @@ import Testing
         return LayerReadiness.blocker(of: object, in: snapshot)
     }
 
+    @Test(
+        "A claim holds up an update until its volume has the requested size",
+        arguments: [
+            ("1Gi", [], true), ("1Gi", ["Resizing"], true), ("1Gi", ["FileSystemResizePending"], false),
+            ("1Gi", ["FileSystemResizePending", "NodeResizeError"], true), ("2048Mi", [], false), (nil, [], false),
+        ] as [(String?, [String], Bool)])
+    func claims(capacity: String?, conditions: [String], holdsUp: Bool) {
+        var claim = Unstructured(json: ["apiVersion": "v1", "kind": "PersistentVolumeClaim"])
+        claim.spec = ["resources": ["requests": ["storage": "2Gi"]]]
+        claim.status = ["conditions": .array(conditions.map { ["type": .string($0), "status": "True"] })]
+        claim.status["capacity"] = capacity.map { ["storage": .string($0)] }
+        #expect((LayerReadiness.complaint(of: claim) != nil) == holdsUp)
+    }
+
     /// The desired, existing, updated and available pods; the `Available` condition; and the expected blocker.
     private static let deployments: [(Int, Int, Int, Int, Bool, String?)] = [
         (1, 1, 1, 1, true, nil),

@@ -277,10 +277,22 @@ extension LayerSiteTests {
         try await patch(set, ["spec": ["replicas": 3]])
         let claim = object("v1", "PersistentVolumeClaim", "data-db-0", spec: claimSpec("1Gi"))
         _ = try await site.apply(claim, by: "test")
-        try await patch(claim.key, ["status": ["phase": "Bound"]], .status)
+        try await patch(claim.key, ["status": ["phase": "Bound", "capacity": ["storage": "1Gi"]]], .status)
 
         for (sequence, size) in [(2, JSONValue.string("2Gi")), (3, .string("1Gi"))] {
             try await run(sequence, manifests(size))
+            if sequence == 2 {
+                let passes = Mutex(0)
+                try await reconcile {
+                    guard try await site.get(claim.key).requestedStorage == "2Gi" else { return false }
+                    return passes.withLock { count in
+                        count += 1
+                        return count == 5
+                    }
+                }
+                #expect(try await site.get(set).finalizers.isEmpty, "the volume is not expanded yet")
+                try await patch(claim.key, ["status": ["capacity": ["storage": "2Gi"]]], .status)
+            }
             try await reconcile { try await site.get(set).finalizers == ["orphan"] }
             // This control plane has no garbage collector.
             try await patch(set, ["metadata": ["finalizers": []]])
