@@ -101,7 +101,7 @@ struct BootstrapContent {
         }
         secret.encodedData = secretValues
         secret.encodedData["rotation"] = rotationKeys
-        secret.encodedData["value"] = Base64.encode(settings.json.encoded)
+        secret.encodedData["value"] = Base64.encode(settings(over: present).json.encoded)
         if config.mode == .join { secret.encodedData["join"] = joinMaterial }
         return secret
     }
@@ -126,6 +126,18 @@ struct BootstrapContent {
         secret.encodedData["value"] = Base64.encode(stored.json.encoded)
         secret.encodedData["join"] = join
         return secret
+    }
+
+    /// ``NodePropagation`` takes the Secret's labels and taints for those of the new Node, so they do not change during
+    /// an attempt to join.
+    private func settings(over present: Secret?) -> HostSettings {
+        var settings = settings
+        guard let stored = present.flatMap(HostSettings.init(in:)), let own = scope.hostMachine(ofHost: host),
+            own.hasStartedJoining, own.currentTaskStatus?.phase.isFailure != true
+        else { return settings }
+        settings.labels = stored.labels
+        settings.taints = stored.taints
+        return settings
     }
 
     private var workerPool: String? { config.role == .worker ? machine?.pool : nil }

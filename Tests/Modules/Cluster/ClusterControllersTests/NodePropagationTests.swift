@@ -17,6 +17,22 @@ struct NodePropagationTests {
         #expect(world.pendingWrites(of: world.site) == [], "the reconcilers have settled")
     }
 
+    @Test("A change reaches a node that is joining meanwhile")
+    func reachesJoiningNode() throws {
+        var world = TestWorld.running(workers: ["w"])
+        world.register("x")
+        world.setHosts(["w", "x"], pool: 1)
+        world.agents.faults["x"] = .fails
+        world.run { $0.site.get(HostMachine.self, "edge-x")?.currentTaskStatus?.phase == .applying }
+        try #require(world.site.get(HostMachine.self, "edge-x")?.hasBootstrapped == false)
+        world.agents.faults = [:]
+        world.agents.dead = ["x"]
+        change(1, &world, taints: [["key": "till", "effect": "NoSchedule"]])
+        world.agents.dead = []
+        world.run()
+        #expect(world.site.get(Node.self, "x")?.taints.map(\.key) == ["till"])
+    }
+
     @Test("Changes reach the pool's nodes in place, and labels and taints of other clients stay")
     func updatesNodesInPlace() throws {
         var world = TestWorld.running(workers: ["w"])
