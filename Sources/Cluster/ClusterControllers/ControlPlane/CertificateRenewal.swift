@@ -5,7 +5,7 @@ import Disruption
 /// Renews the Kubernetes certificates of a control plane, one host at a time.
 ///
 ///     situation, first match                                        step
-///     a host is renewing its certificates                           wait for it
+///     a host is renewing its certificates                           wait for it, unless it is stuck and expiry is near
 ///     no host's certificates are due                                requeue for the earliest due date
 ///     the host is in maintenance, an update is in progress, or a
 ///     control-plane host is joining, leaving or unavailable         wait, unless expiry is near
@@ -26,6 +26,8 @@ struct CertificateRenewal {
     private static let maxDelay = Duration.seconds(86_400)
     /// How long a renewing host may be unreachable before the other hosts continue without it.
     private static let gracePeriod = Duration.seconds(300)
+    /// A renewal takes a few minutes.
+    private static let stuckAfter = Duration.seconds(3600)
     /// The seconds by which kubeadm backdates a certificate.
     private static let toleratedClockOffset: UInt = 300
 
@@ -46,7 +48,7 @@ struct CertificateRenewal {
     }
 
     func advance(_ decision: inout Decision) {
-        if let renewing = hosts.first(where: { $0.isRenewing && !isUnreachable($0) }) {
+        if let renewing = hosts.first(where: { $0.isRenewing && !isUnreachable($0) && !isOvertaken($0) }) {
             // No event marks the end of `gracePeriod`.
             decision.requeue(after: .seconds(30))
             return decision.wait(progress(of: renewing))
@@ -68,6 +70,12 @@ struct CertificateRenewal {
         // A blocker may disappear without an event for this reconciler.
         decision.requeue(after: .seconds(30))
         decision.wait(waits)
+    }
+
+    /// Whether other hosts can no longer wait for a renewal that does not end, as on a host with a full disk.
+    private func isOvertaken(_ host: Host) -> Bool {
+        guard let started = host.attempt?.at, now - started >= Self.stuckAfter else { return false }
+        return hosts.contains { $0.name != host.name && $0.certificate.ends(within: Self.urgencyThreshold, of: now) }
     }
 
     private func isDue(_ host: Host) -> Bool {
@@ -121,7 +129,7 @@ struct CertificateRenewal {
             return Wait(
                 .clockSkew, "\(host.name) would issue certificates with a wrong clock",
                 on: host.machine.key,
-                unblockedBy: "its clock agrees with those of the site and the hub (docs/how-to/keep-time.md)")
+                unblockedBy: "its clock agrees with those of the site and the hub (docs/how-to/set-site-properties.md)")
         }
         if let wait = scope.controlPlaneBudget(now: now).verdict(on: .renewCertificates, of: host.name).wait {
             return wait

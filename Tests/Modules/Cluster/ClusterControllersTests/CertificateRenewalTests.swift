@@ -165,6 +165,20 @@ import Testing
         #expect(requested(world) == ["a", "b", "c"])
     }
 
+    @Test("A renewal that does not end delays the other hosts only until their certificates are about to expire")
+    func overtakesStuckHost() {
+        var world = world(["a": 19, "b": 20, "c": 21])
+        // The agent cannot record its task, and the node stays ready.
+        world.agents.dead = ["a"]
+        world.run(rounds: 10)
+        world.now = world.now + Self.day
+        world.run(rounds: 10)
+        #expect(requested(world) == ["a"])
+        world.now = world.now + Self.day * 14
+        world.run(rounds: 30)
+        #expect(requested(world) == ["a", "b", "c"])
+    }
+
     @Test("Maintenance delays the renewal of a host's own certificates until they are about to expire")
     func maintenanceDelaysRenewal() {
         var world = world(["b": 20, "c": 300])
