@@ -97,7 +97,7 @@ struct ControlPlaneRules {
     // MARK: Removals
 
     var faultTolerance: Verdict {
-        guard Redundancy.isLost(from: hosts.count, to: desiredSize) else { return .allowed }
+        guard quorum.voters.count != 1, Redundancy.isLost(from: hosts.count, to: desiredSize) else { return .allowed }
         let minimum = Redundancy.faultTolerantSize
         return .blocked(
             Wait(

@@ -62,7 +62,8 @@ enum ClusterSources {
         // Most Secrets have no password, and must not cause a search through the project's hosts.
         let hosts =
             secret.json["data", "password"] == nil ? [] : snapshot.list(EdgeHost.self, namespace: secret.namespace)
-        let ofHosts = hosts.filter { $0.site.secretName == secret.name }.compactMap(\.consumerCluster)
+        let ofHosts = hosts.filter { [$0.site.secretName, $0.bmc?.credentialsFrom?.name].contains(secret.name) }
+            .compactMap(\.consumerCluster)
         return clusters(with: .inputSecret, secret, orNamed: ofHosts + (isOwn ? [owner] : []), in: snapshot)
     }
 

@@ -38,13 +38,14 @@ extension ClusterValidation {
             .compactMap(\.self)
     }
 
-    static func poolProblems(of pools: [HostPool], accepted: [HostPool]) -> [FieldError] {
+    static func poolProblems(of pools: [HostPool], in old: EdgeCluster?) -> [FieldError] {
         let syntax = pools.enumerated().flatMap { index, pool -> [FieldError] in
             let path = "spec.pools[\(index)]"
             return LabelSyntax.problems(of: pool.labels.encodedField, at: "\(path).labels")
                 + problems(ofTaints: pool.taints ?? [], at: "\(path).taints")
         }
-        return PoolValidation.problems(of: pools, accepted: accepted) + syntax
+        return PoolValidation.problems(of: pools, accepted: old?.acceptedPools ?? [], members: old?.memberDetails ?? [])
+            + syntax
     }
 
     /// Returns the errors for which kube-apiserver would reject a Node with these taints.

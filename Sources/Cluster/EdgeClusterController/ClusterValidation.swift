@@ -9,9 +9,8 @@ public enum ClusterValidation {
     ///
     /// - Parameter old: The stored cluster; `nil` for a new one.
     public static func problems(changing old: EdgeCluster?, to new: EdgeCluster) -> [FieldError] {
-        let accepted = old?.acceptedPools ?? []
         func all(of cluster: EdgeCluster) -> [FieldError] {
-            let pools = new.isDeleting ? [] : poolProblems(of: cluster.pools, accepted: accepted)
+            let pools = new.isDeleting ? [] : poolProblems(of: cluster.pools, in: old)
             return problems(of: cluster) + pools + NetworkValidation(cluster.network ?? NetworkSpec()).problems
         }
         let known = old.map(all) ?? []

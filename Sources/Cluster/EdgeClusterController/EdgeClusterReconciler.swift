@@ -148,7 +148,8 @@ public struct EdgeClusterReconciler: Reconciler {
         if let wait = repair.advance(status.updates, &decision) { status.wait(wait) }
         let invalid =
             ClusterValidation.problems(of: cluster)
-            + PoolValidation.problems(of: cluster.pools, accepted: cluster.acceptedPools)
+            + PoolValidation.problems(
+                of: cluster.pools, accepted: cluster.acceptedPools, members: cluster.memberDetails)
         var claims = HostClaims(of: cluster, in: snapshot)
         claims.assignOverlayAddresses(of: cluster, in: snapshot)
         status.record(specProblems: invalid, now: now)
@@ -157,6 +158,7 @@ public struct EdgeClusterReconciler: Reconciler {
         for host in claims.toClaim { decision.claim(host, in: snapshot) }
         for host in claims.toRelease where !status.requestReset(host) { release(host, decision: &decision) }
         status.advance(PendingResets(of: cluster, in: snapshot), &decision)
+        if let wait = bmcWait(of: cluster, in: snapshot) { status.wait(wait) }
         let userData = UserDataDocument(of: cluster, in: snapshot, readYAML)
         status.record(userData, now: now)
         userData.ensure(&decision)
@@ -171,6 +173,21 @@ public struct EdgeClusterReconciler: Reconciler {
         }
         UpdateRequest(scope, latest: latest, target, resolver, gate)
             .ensure(status: &status, decision: &decision, now: now)
+    }
+
+    /// Returns the wait for the first BMC whose Secret is unusable, which would otherwise show only during fencing.
+    private func bmcWait(of cluster: EdgeCluster, in snapshot: Snapshot) -> Wait? {
+        for name in cluster.pools.flatMap({ $0.hosts + $0.spares }) {
+            guard let host = snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: name),
+                host.consumerCluster == cluster.name, let bmc = host.bmc
+            else { continue }
+            let key = Secret.key(namespace: cluster.namespace, name: bmc.credentialsFrom?.name ?? "")
+            guard let problem = bmc.problem(ofCredentials: snapshot[key].map { Secret($0) }) else { continue }
+            return Wait(
+                .secretMissing, "the site cannot use the BMC of \(name): \(problem)", on: key,
+                unblockedBy: "the Secret \(key.name) has the keys username and password")
+        }
+        return nil
     }
 
     private func release(_ host: EdgeHost, decision: inout Decision) {

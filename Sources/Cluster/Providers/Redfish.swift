@@ -33,8 +33,7 @@ public struct Redfish: Sendable {
             $0.last == 0x0A ? $0.dropLast() : $0[...]
         }
         guard login.count == 2 else {
-            let name = bmc.credentialsFrom?.name ?? ""
-            throw StatusError(.invalid, "the Secret \(name) must exist, and have the keys username and password")
+            throw StatusError(.invalid, bmc.problem(ofCredentials: credentials) ?? "the BMC's Secret is damaged")
         }
         guard let url = ServerURL(bmc.address) else {
             throw StatusError(.invalid, "spec.bmc.address: \(bmc.address) is not a URL")

@@ -6,10 +6,15 @@ import Distributions
 /// again, because an object may be older than a rule.
 public enum PoolValidation {
     /// Returns the problems of `pools`; `accepted` are the pools that the cluster runs with.
-    public static func problems(of pools: [HostPool], accepted: [HostPool] = []) -> [FieldError] {
+    ///
+    /// - Parameter members: What the cluster reports of its hosts.
+    public static func problems(
+        of pools: [HostPool], accepted: [HostPool] = [], members: [MemberStatus] = []
+    ) -> [FieldError] {
         let each = pools.indices.flatMap { index in
             let field = "spec.pools[\(index)]"
             return problems(of: pools[index], at: field, among: pools, accepted: accepted)
+                + lostRedundancy(pools[index], at: field, accepted: accepted, members: members)
                 + witnessProblems(of: pools[index], at: "\(field).witness", accepted: accepted)
                 + NodeLabels.problems(of: pools[index].labels, at: "\(field).labels")
         }
@@ -111,10 +116,20 @@ public enum PoolValidation {
             }
             return [.invalid("\(field).replicas", replicas, detail)]
         }
-        guard Redundancy.isLost(from: before, to: pool.replicas) else { return [] }
+        return []
+    }
+
+    private static func lostRedundancy(
+        _ pool: HostPool, at field: String, accepted: [HostPool], members: [MemberStatus]
+    ) -> [FieldError] {
+        let before = accepted.first { $0.role == .controlPlane }?.replicas ?? 0
+        // If no second host has joined yet, there is nothing to lose.
+        guard pool.role == .controlPlane, Redundancy.supportedSizes.contains(pool.replicas),
+            Redundancy.isLost(from: before, to: pool.replicas), members.count(where: { $0.datastore != nil }) != 1
+        else { return [] }
         let detail =
             "must be 3 or more: a control plane of \(before) that shrinks below 3 no longer survives the loss of a host"
-        return [.invalid("\(field).replicas", replicas, detail)]
+        return [.invalid("\(field).replicas", JSONValue(pool.replicas), detail)]
     }
 
     private static func duplicateHosts(_ pools: [HostPool]) -> [FieldError] {

@@ -30,6 +30,7 @@ enum HubAdmission {
             SitePropertiesAdmission(
                 client: client, authorizer: access.authorizer, isLocal: environment.configuration.ownHost != nil),
             SecretReferenceAdmission(client: client, authorizer: access.authorizer),
+            DanglingReferenceAdmission(client: client, authorizer: access.authorizer),
             HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),

@@ -41,7 +41,7 @@ struct WaitVerifier {
     /// The reasons whose subject may be missing.
     private static let allowsMissingSubject: Set<WaitReason> = [
         .applyingLayer, .writeRefused, .layerNotReady, .probeFailed, .hostNotRegistered, .userDataMissing,
-        .waitingForJoinMaterial, .waitingForInfrastructure, .hookRunning,
+        .waitingForJoinMaterial, .waitingForInfrastructure, .hookRunning, .secretMissing,
     ]
 
     let wait: RecordedWait

@@ -5,6 +5,19 @@ import CorbelAPI
 import Testing
 
 @Suite struct ScalingTests {
+    @Test("A control plane returns to one host if the other two have never joined")
+    func returnsToOneHost() {
+        var world = TestWorld.running(["a"])
+        for host in ["b", "c"] { world.register(host) }
+        world.agents.dead = ["b", "c"]
+        world.setHosts(["a", "b", "c"])
+        world.run(rounds: 20)
+        #expect(world.members.count > 1)
+        world.setHosts(["a"])
+        world.run(rounds: 200) { $0.members == ["a"] }
+        #expect(world.members == ["a"], "\(world.waitReasons)")
+    }
+
     @Test("Scaling a control plane below three is rejected with the field, the value and the requirement")
     func refusesBelowThree() {
         var world = TestWorld.running()

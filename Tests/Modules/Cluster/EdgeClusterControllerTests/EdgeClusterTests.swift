@@ -221,6 +221,24 @@ import Testing
         }
     }
 
+    @Test("A cluster says so while the Secret of a host's BMC is unusable")
+    func reportsBMCSecret() {
+        var world = TestWorld.running()
+        world.hub.change(EdgeHost.self, "b") {
+            $0.spec["bmc"] = ["address": "https://192.0.2.101", "credentialsFrom": ["name": "bmc"]]
+        }
+        world.run(rounds: 3)
+        #expect(
+            world.edgeCluster.waits.map { $0.message } == [
+                "the site cannot use the BMC of b: the Secret bmc does not exist"
+            ])
+        var secret = Secret(namespace: "site", name: "bmc")
+        secret.encodedData = ["username": "YQ==", "password": "YQ=="]
+        world.hub.put(secret)
+        world.run(rounds: 3)
+        #expect(world.waitReasons.isEmpty)
+    }
+
     @Test("A host of another cluster, an unapproved host and an unregistered host are reported differently")
     func reportsHostProblems() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])

@@ -22,4 +22,13 @@ public struct ManagementController: NestedObject {
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// Returns why nobody can sign in with the Secret of `credentialsFrom`; `nil` if it is complete.
+    ///
+    /// - Parameter secret: That Secret; `nil` if it does not exist.
+    public func problem(ofCredentials secret: Secret?) -> String? {
+        let name = self.credentialsFrom?.name ?? ""
+        guard let entries = secret?.encodedData else { return "the Secret \(name) does not exist" }
+        return ["username", "password"].first { entries[$0] == nil }.map { "the Secret \(name) lacks the key \($0)" }
+    }
 }
