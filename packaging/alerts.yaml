@@ -1,4 +1,4 @@
-# Prometheus rules for conditions that need an operator; see docs/how-to/monitor-a-fleet.md.
+# Prometheus rules for conditions that need an operator; see docs/how-to/get-alerts.md#set-up-prometheus.
 # The annotation `command` is the next command to run on the hub's machine. Hubs that share a store report the
 # same values, so the rules ignore `instance`.
 groups:
@@ -86,6 +86,14 @@ groups:
         annotations:
           summary: An OS image is quarantined in {{ $labels.namespace }}.
           command: corbel get quarantine {{ $labels.quarantine }} -n {{ $labels.namespace }}
+
+      - alert: CorbelAlertReceiverFailing
+        expr: max without (instance) (corbel_alert_receiver_failing)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Notifications do not reach the receiver {{ $labels.namespace }}/{{ $labels.receiver }}.
+          command: corbel get alertreceiver {{ $labels.receiver }} -n {{ $labels.namespace }}
 
       - alert: CorbelUpdatePendingApproval
         expr: time() - max without (instance) (corbel_update_created_timestamp_seconds{phase="PendingApproval"}) > 7 * 86400

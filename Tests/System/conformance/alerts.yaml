@@ -23,6 +23,7 @@ tests:
       - {series: 'corbel_certificate_expiry_timestamp_seconds{namespace="n", cluster="c", certificate="kubernetes"}', values: 1296000x2100}
       - {series: 'corbel_certificate_expiry_timestamp_seconds{namespace="", cluster="", certificate="server"}', values: 1296000x2100}
       - {series: 'corbel_fleet_rollout_info{namespace="n", rollout="r", phase="Halted"}', values: 1x2100}
+      - {series: 'corbel_alert_receiver_failing{namespace="n", receiver="r"}', values: 1x2100}
       - {series: 'corbel_image_quarantined{namespace="n", quarantine="q"}', values: 1x2100}
       - {series: 'corbel_cluster_check_failing{namespace="n", cluster="c", check="PodStatus", level="Yellow"}', values: 1x2100}
       - {series: 'corbel_backup_last_success_timestamp_seconds{instance="a"}', values: 0x2100}
@@ -94,6 +95,14 @@ tests:
               summary: An OS image is quarantined in n.
               command: corbel get quarantine q -n n
       - {alertname: CorbelImageQuarantined, eval_time: 25h}
+      - {alertname: CorbelAlertReceiverFailing, eval_time: 10m}
+      - alertname: CorbelAlertReceiverFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: n, receiver: r}
+            exp_annotations:
+              summary: Notifications do not reach the receiver n/r.
+              command: corbel get alertreceiver r -n n
       - {alertname: CorbelUpdatePendingApproval, eval_time: 7d}
       - alertname: CorbelUpdatePendingApproval
         eval_time: 7d5m

@@ -123,6 +123,17 @@ struct AlertRecorder {
         log.announcedUpdates = announced
     }
 
+    /// Announces each quarantine once in a project's log.
+    mutating func record(_ quarantines: [ImageQuarantine]) {
+        var announced: [String: String] = [:]
+        for quarantine in quarantines {
+            let key = "imagequarantine/\(quarantine.name)"
+            announced[key] = quarantine.uid
+            if log.announcedUpdates[key] != quarantine.uid { append(ClusterNotification(about: quarantine)) }
+        }
+        log.announcedUpdates = announced
+    }
+
     @discardableResult
     private mutating func append(_ draft: ClusterNotification) -> ClusterNotification {
         var notification = draft
@@ -150,6 +161,14 @@ extension ClusterNotification {
         self.severity = rollout.phase == .halted ? .warning : .info
         let cause = rollout.waits.first?.message ?? "no reason was reported"
         self.message = "the fleet rollout \(rollout.name) starts no further updates: \(cause)".asNotificationText
+    }
+
+    fileprivate init(about quarantine: ImageQuarantine) {
+        self.init(json: [:])
+        self.state = .event
+        self.name = "ImageQuarantined"
+        self.severity = .warning
+        self.message = "the OS image \(quarantine.image) is quarantined: \(quarantine.reason)".asNotificationText
     }
 
     fileprivate init(about update: ClusterUpdate) {

@@ -33,7 +33,7 @@ struct ClusterHealth {
             Self.pods(scope).map { Self.attributed($0, scope, layers) },
             layers.flatMap(Self.findings(of:)), Self.updates(scope), Self.certificates(scope),
             Self.cas(hosts, now: now),
-            Self.endpoint(scope), Self.shutdown(scope), snapshots,
+            Self.endpoint(scope), Self.shutdown(scope), snapshots, Self.volumeSnapshots(scope),
             scope.edgeCluster?.drillFindings(now: now) ?? [],
             scope.edgeCluster?.volumeReport.findings(now: now) ?? [],
         ]
@@ -156,6 +156,13 @@ struct ClusterHealth {
         guard !failures.isEmpty else { return nil }
         let message = "the agent of \(host.hostName): \(failures.summary)"
         return Finding(level: .yellow, reason: .componentFailing, message: message)
+    }
+
+    /// That reconciler waits only for what has failed.
+    private static func volumeSnapshots(_ scope: ClusterScope) -> [Finding] {
+        scope.snapshot.waits.of(VolumeSnapshotReconciler().name).flatMap(\.waits).map {
+            Finding(level: .yellow, reason: .volumeSnapshotFailed, message: $0.message)
+        }
     }
 
     private static func endpoint(_ scope: ClusterScope) -> [Finding] {

@@ -97,7 +97,7 @@ struct HubControllers: Sendable {
             + [
                 HostSystemReconciler(), HostSiteReconciler(fingerprintKey: resolver.fingerprintKey(of:)),
                 SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),
-                AgentHealthReconciler(), AlertReconciler(), VulnerabilityReconciler(),
+                AgentHealthReconciler(), AlertReconciler(), ProjectAlertReconciler(),
             ]
     }
 

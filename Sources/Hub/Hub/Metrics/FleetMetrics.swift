@@ -29,7 +29,7 @@ final class FleetMetrics: Sendable {
     /// Runs until it is cancelled. While the store is unavailable, the samples are kept, so that alerts do not resolve
     /// for lack of data.
     func run() async throws {
-        let kinds = FleetIndex.kinds + [FleetRollout.groupKind, ImageQuarantine.groupKind]
+        let kinds = FleetIndex.kinds + [FleetRollout.groupKind, ImageQuarantine.groupKind, AlertReceiver.groupKind]
         // Users' requests must not wait while the first lists of a large fleet are read.
         try await withTaskExecutorPreference(WorkLane.controllers) {
             try await runTogether(kinds.map { kind in { try await self.watch(kind) } })

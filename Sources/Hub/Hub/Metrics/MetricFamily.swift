@@ -11,6 +11,7 @@ enum MetricFamily: String, CaseIterable {
     case blockedUpdates = "corbel_update_created_timestamp_seconds"
     case rollouts = "corbel_fleet_rollout_info"
     case quarantines = "corbel_image_quarantined"
+    case failingReceivers = "corbel_alert_receiver_failing"
     case certificates = "corbel_certificate_expiry_timestamp_seconds"
     case backup = "corbel_backup_last_success_timestamp_seconds"
     case freeSpace = "corbel_disk_free_bytes"
@@ -37,6 +38,7 @@ enum MetricFamily: String, CaseIterable {
             )
         case .rollouts: (["namespace", "rollout", "phase"], "1 for each fleet rollout that is not complete.")
         case .quarantines: (["namespace", "quarantine"], "1 for each quarantined OS image.")
+        case .failingReceivers: (["namespace", "receiver"], "1 for each AlertReceiver whose last delivery has failed.")
         case .certificates:
             (
                 ["namespace", "cluster", "certificate"],

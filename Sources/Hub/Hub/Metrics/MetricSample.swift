@@ -28,6 +28,8 @@ extension MetricSample {
             [MetricSample(.rollouts, [object.namespace, object.name, FleetRollout(object).phase.rawValue])]
         case ImageQuarantine.groupKind where !ImageQuarantine(object).isReleased:
             [MetricSample(.quarantines, [object.namespace, object.name])]
+        case AlertReceiver.groupKind where object.condition(.ready)?.status == .isFalse:
+            [MetricSample(.failingReceivers, [object.namespace, object.name])]
         default: []
         }
     }

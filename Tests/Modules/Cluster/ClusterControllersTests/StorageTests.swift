@@ -233,6 +233,9 @@ import Testing
         #expect(snapshots.count { $0.status["readyToUse"] == true } == 2 && snapshots.count <= 4)
         let summary = world.edgeCluster.volumeSnapshots.first
         #expect(summary?.claims == 1 && summary?.ready == 2 && summary?.completeAsOf != nil)
+        finishSnapshots(["readyToUse": false, "error": ["message": "full"]], in: &world)
+        world.run(rounds: 24) { $0.edgeCluster.health?.findings.first?.reason == .volumeSnapshotFailed }
+        #expect(world.edgeCluster.health?.findings.first?.reason == .volumeSnapshotFailed)
     }
 
     @Test("An update disrupts no host until its snapshots are ready, and then does not wait for them again")

@@ -171,6 +171,13 @@ struct FleetMetricsTests {
         #expect(lines(await metrics(files).0.gauges()) == [end, "\(backup) \(Self.seconds)", free])
     }
 
+    @Test("A receiver is listed while its deliveries fail", arguments: [true, false])
+    func reportsReceivers(isReady: Bool) {
+        var receiver = AlertReceiver(namespace: "shops", name: "mail")
+        receiver.set(Condition(.ready, Condition.Status(isReady), reason: .ready), now: Timestamp(seconds: 0))
+        #expect(lines(Unstructured(receiver)) == (isReady ? [] : ["corbel_alert_receiver_failing shops mail 1"]))
+    }
+
     @Test("Rollouts are listed until they complete, and quarantines until their release")
     func reportsRollouts() {
         var rollout = FleetRollout(namespace: "shops", name: "spring")

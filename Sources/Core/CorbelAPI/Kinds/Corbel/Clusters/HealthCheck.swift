@@ -36,7 +36,7 @@ extension HealthStatus.Reason {
         case .clockSkew, .clockUnverified: .clockSkew
         case .kubernetesDown, .restored, .stageFailed, .componentFailing, .dnsUpdateFailed, .certificateExpires,
             .certificateExpired, .caExpires, .updateHalted, .hardwareFault, .nodeCordoned, .hostInMaintenance,
-            .siteShutDown, .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring, .more:
+            .siteShutDown, .volumeSnapshotFailed, .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring, .more:
             nil
         }
     }

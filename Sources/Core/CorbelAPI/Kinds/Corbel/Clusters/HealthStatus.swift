@@ -149,6 +149,8 @@ public struct HealthStatus: NestedObject {
         case restoreDrillFailed = "RestoreDrillFailed"
         /// No restore drill has passed in time.
         case restoreDrillOverdue = "RestoreDrillOverdue"
+        /// A layer's scheduled snapshot of a volume has failed.
+        case volumeSnapshotFailed = "VolumeSnapshotFailed"
         /// The last backup of a volume has failed.
         case volumeBackupFailed = "VolumeBackupFailed"
         /// A volume has not been backed up in time.

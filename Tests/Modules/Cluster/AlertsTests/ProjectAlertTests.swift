@@ -3,7 +3,30 @@ import ControlLoop
 import CorbelAPI
 import Testing
 
-@Suite struct VulnerabilityAlertTests {
+@Suite struct ProjectAlertTests {
+    @Test("A quarantine is announced once, and again if it returns after its release")
+    func announcesQuarantine() throws {
+        var snapshot = Snapshot()
+        var quarantine = ImageQuarantine(namespace: "north", name: "os-2")
+        quarantine.image = "os:2@sha256:2"
+        quarantine.reason = "two sites have rolled back"
+        let key = ScanReport.key(namespace: "north", name: ScanReport.objectName)
+        for isReleased in [false, false, true, false] {
+            quarantine.isReleased = isReleased
+            snapshot.insert(Unstructured(quarantine))
+            for _ in 1...3 {
+                switch ProjectAlertReconciler().reconcile(key, in: snapshot, now: Timestamp(seconds: 0)).mutations.first
+                {
+                case .create(let object)?, .updateStatus(let object)?: snapshot.insert(object)
+                default: break
+                }
+            }
+        }
+        let log = try #require(snapshot.get(AlertLog.self, namespace: "north", name: AlertLog.projectName))
+        let message = "the OS image os:2@sha256:2 is quarantined: two sites have rolled back"
+        #expect(log.notifications.map { $0.message } == [message, message])
+    }
+
     @Test("A project has one alert, which is announced for each new vulnerability that a cluster has")
     func raisesOneAlert() throws {
         var snapshot = Snapshot()
@@ -24,7 +47,7 @@ import Testing
             ]
             snapshot.insert(Unstructured(report))
             for _ in 1...3 {
-                switch VulnerabilityReconciler().reconcile(report.key, in: snapshot, now: now).mutations.first {
+                switch ProjectAlertReconciler().reconcile(report.key, in: snapshot, now: now).mutations.first {
                 case .create(let object)?, .updateStatus(let object)?: snapshot.insert(object)
                 default: break
                 }

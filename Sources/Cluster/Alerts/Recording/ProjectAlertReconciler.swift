@@ -2,12 +2,13 @@ import ClusterControllers
 public import ControlLoop
 public import CorbelAPI
 
-/// Raises one alert for a project while its clusters run images with critical vulnerabilities that have a fix.
-public struct VulnerabilityReconciler: Reconciler {
+/// Writes the AlertLog of a project: one alert while its clusters run images with critical vulnerabilities that have a
+/// fix, and an event for each new quarantine.
+public struct ProjectAlertReconciler: Reconciler {
     /// Each pass reads the whole project, so the updates of single clusters do not start one.
     private static let interval = Duration.seconds(60)
 
-    public let name = "vulnerabilities"
+    public let name = "project-alerts"
     public var primary: GroupKind { ScanReport.groupKind }
 
     public init() {}
@@ -18,7 +19,10 @@ public struct VulnerabilityReconciler: Reconciler {
             guard log.name == AlertLog.projectName else { return [] }
             return [ScanReport.key(namespace: log.namespace, name: ScanReport.objectName)]
         }
-        return read + [logs]
+        let quarantines = WatchedKind(ImageQuarantine.groupKind, predicate: .spec) { quarantine, _ in
+            [ScanReport.key(namespace: quarantine.namespace, name: ScanReport.objectName)]
+        }
+        return read + [logs, quarantines]
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
@@ -32,12 +36,14 @@ public struct VulnerabilityReconciler: Reconciler {
                 for id in critical[image] ?? [] { affected[id, default: []].insert(cluster.name) }
             }
         }
+        let quarantines = snapshot.list(ImageQuarantine.self, namespace: key.namespace).filter { !$0.isReleased }
         var decision = Decision()
         if let stored = snapshot.get(AlertLog.self, namespace: key.namespace, name: AlertLog.projectName) {
             var recorder = AlertRecorder(stored, now: now)
             recorder.record(vulnerabilities: affected)
+            recorder.record(quarantines)
             decision.updateStatus(recorder.log, from: stored)
-        } else if !affected.isEmpty {
+        } else if !affected.isEmpty || !quarantines.isEmpty {
             decision.create(AlertLog(namespace: key.namespace, name: AlertLog.projectName))
         }
         return Outcome(decision.mutations, requeueAfter: critical.isEmpty ? nil : Self.interval)
