@@ -230,3 +230,13 @@ extension StatusError {
             kind: kind.kind, name: name)
     }
 }
+
+extension StatusError {
+    /// Creates the error `invalid` for data that may be intact, but needs another key or another release.
+    public init(unsupported message: String) {
+        self.init(.invalid, message, causes: [Cause(reason: FieldError.Reason.notSupported.rawValue, message: message)])
+    }
+
+    /// Whether the error was created with ``init(unsupported:)``, or has a field with an unsupported value.
+    public var isUnsupported: Bool { causes.contains { $0.reason == FieldError.Reason.notSupported.rawValue } }
+}

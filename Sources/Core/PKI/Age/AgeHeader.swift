@@ -47,7 +47,7 @@ enum AgeHeader {
         case .identity(let identity):
             let keys = try stanzas.compactMap { try unwrap($0, with: identity) }
             guard let first = keys.first else {
-                throw StatusError(.invalid, "the file is not encrypted to \(identity.recipient): use another key")
+                throw StatusError(unsupported: "the file is not encrypted to \(identity.recipient): use another key")
             }
             fileKey = first
         }

@@ -27,7 +27,9 @@ public struct BackupReader {
         else { throw invalid("it is not a backup of a hub") }
         manifest = BackupManifest(json: try JSONValue(parsing: try await smallContent(of: header)))
         guard manifest.version == BackupManifest.currentVersion else {
-            throw invalid("it has the format \(manifest.version): restore it with Corbel \(manifest.corbel)")
+            throw StatusError(
+                unsupported:
+                    "\(location): it has the format \(manifest.version): restore it with Corbel \(manifest.corbel)")
         }
     }
 
@@ -126,7 +128,8 @@ public struct BackupReader {
         do {
             plain = (Array(plain) + (try chunk.map { try next.update($0) } ?? next.finish()))[...]
         } catch let error as StatusError {
-            throw invalid(error.message.replacing(key.identity.recipient.description, with: key.description))
+            let problem = error.message.replacing(key.identity.recipient.description, with: key.description)
+            throw error.isUnsupported ? StatusError(unsupported: "\(location): \(problem)") : invalid(problem)
         }
         if chunk != nil { decryptor = next }
         return true

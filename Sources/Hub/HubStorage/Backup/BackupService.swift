@@ -194,7 +194,7 @@ public final class BackupService: Sendable {
                 }
                 try await storage.mark(job.backup, isDamaged: false)
                 return report
-            } catch var error as StatusError where error.reason == .invalid {
+            } catch var error as StatusError where error.reason == .invalid && !error.isUnsupported {
                 if (try? await storage.mark(job.backup, isDamaged: true)) == nil {
                     error.message += "; the hub cannot mark the backup as damaged, so remove it"
                 }

@@ -128,8 +128,8 @@ struct DataVersion: NestedObject {
         guard found > known else { return }
         let backup = self.backup.map { "the backup \($0)" } ?? "a backup from before the upgrade"
         throw StatusError(
-            .invalid,
-            "the hub's data has version \(found), from Corbel \(self.release), but Corbel \(own) reads only up to "
+            unsupported:
+                "the hub's data has version \(found), from Corbel \(self.release), but Corbel \(own) reads only up to "
                 + "version \(known): use Corbel \(self.release) or later, or restore \(backup) "
                 + "(docs/how-to/upgrade-the-hub.md#roll-back)")
     }

@@ -150,6 +150,14 @@ struct AdministrationTests {
                 let damaged = try await other.status()
                 #expect(damaged.lastBackupTime == nil && damaged.backups.first?.isDamaged == true)
 
+                // Hubs may share a directory, and none can tell whether another's backup is damaged.
+                let foreign = try AgeEncryptor(to: AgeIdentity().recipient).header
+                try await files.writeDurably("\(root)/backup/other.tar.age", foreign, mode: 0o600)
+                try await service.start(verifying: "other.tar.age")
+                let refused = try await finished(service)
+                #expect(refused.job?.failure?.contains("use another key") == true)
+                #expect(refused.backups.filter { $0.isDamaged }.map { $0.name } == [name])
+
                 // With a bucket that cannot be opened, the schedule can be turned off, and an attempt is recorded.
                 let broken = HubBackupPolicy(json: ["bucket": "https://127.0.0.1:1/backups"])
                 try await BackupRecord.change(in: store) { $0.policy = broken }
