@@ -50,7 +50,8 @@ extension ClusterTemplate {
         poolsOfHosts.reduce(0) { $0 + ($1.requestedReplicas ?? $1.minimum ?? ($1.role == .controlPlane ? 1 : 0)) }
     }
 
-    /// Returns the pools with their hosts. A pool of workers for which no host remains is left out.
+    /// Returns the pools with their hosts. A pool of workers for which no host remains is left out. In a pool with a
+    /// witness, the last host is the witness.
     ///
     /// - Throws: `UserFacingError` if there are too few or too many hosts.
     public func pools(with hosts: [String]) throws -> [HostPool] {
@@ -65,12 +66,15 @@ extension ClusterTemplate {
         var (rest, shares) = (hosts[...], [String: [String]]())
         for pool in poolsOfHosts {
             let share = rest.prefix(pool.requestedReplicas ?? rest.count)
-            (shares[pool.name], rest) = (Array(share), rest.dropFirst(share.count))
+            shares[pool.name] = Array(share)
+            rest = rest.dropFirst(share.count)
         }
         return draft(named: "").pools.compactMap { original in
             guard let share = shares[original.name] else { return original }
             var pool = original
-            (pool.hosts, pool.requestedReplicas) = (share, nil)
+            pool.hosts = share
+            pool.requestedReplicas = nil
+            if let witness = pool.witness, !share.contains(witness) { pool.witness = share.last }
             return share.isEmpty && pool.role == .worker ? nil : pool
         }
     }
