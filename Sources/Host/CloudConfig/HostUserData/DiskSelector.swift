@@ -58,6 +58,15 @@ public struct DiskSelector: Sendable, Hashable {
         }
     }
 
+    /// Throws the `StatusError` `invalid` unless a disk of this size or more can match.
+    public func require(gigabytes least: Int64) throws {
+        guard gigabytes.upperBound < least else { return }
+        throw StatusError(
+            .invalid,
+            "install.diskSelector.size allows at most \(gigabytes.upperBound) GB, but the boot disk needs "
+                + "over \(least) GB: raise it, or lower install.system.size")
+    }
+
     /// Whether a disk's labels, its size in GB and its type are as described.
     public func matches(labels: [Label: String], gigabytes: Int64, type: DiskType) -> Bool {
         self.gigabytes.contains(gigabytes) && (self.type ?? type) == type

@@ -90,6 +90,8 @@ public struct MediaBuilder: Sendable {
     ) async throws {
         try await tools.check(BootArea.programs + ["grub-mkrescue", "mformat", "xorriso"])
         let options = try HostUserData(host.userData).install
+        try options.diskSelector?.require(
+            gigabytes: DiskLayout.minimumDiskSize(slotSize: options.slotSize) / 1_000_000_000)
         if let bundle, let entry = try await files.entry(at: bundle) {
             try HostUserData(host.userData).checkRoom(forBundle: Int64(entry.size))
         }

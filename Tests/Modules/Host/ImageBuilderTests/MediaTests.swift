@@ -116,6 +116,19 @@ struct MediaTests {
         }
     }
 
+    @Test("No installer is made whose selector matches only disks that are too small")
+    func selectorTooSmall() async throws {
+        try await Workshop.with { workshop in
+            var userData = Workshop.userData
+            userData["install"] = ["diskSelector": ["size": "<= 16GB"]]
+            let host = MediaBuilder.Host(system: "\(workshop.directory)/system", userData: userData, trustedKeys: [])
+            let error = await #expect(throws: StatusError.self) {
+                try await workshop.builder.writeInstaller(for: host, bundle: nil, to: "\(workshop.directory)/a.iso")
+            }
+            #expect(error?.message.hasPrefix("install.diskSelector.size allows at most 16 GB") == true)
+        }
+    }
+
     @Test("An installer is hybrid, carries its content, and starts the machine's disk only if that is complete")
     func installer() async throws {
         try await Workshop.with { workshop in
