@@ -2,6 +2,7 @@ import Bundles
 import ContentStore
 import CorbelAPI
 import Effects
+import EffectsLinux
 import Networking
 import OCI
 import RegistryClient
@@ -68,6 +69,16 @@ extension CommandContext {
             let bytes = try await files.read(path, limit: 1 << 20)
             // The parser's message might quote a password.
             guard let json = try? JSONValue(parsing: bytes) else { throw UserFacingError("\(path) is not valid JSON") }
+            if let helper = CredentialStore(authFile: json, registry: image.registry) {
+                do {
+                    let found = try await helper.credentials(with: SubprocessRunner(), environment: environment)
+                    if let found { return found }
+                } catch {
+                    // The image may be public.
+                    try Task.checkCancellation()
+                    progress.event("continuing without \(helper.program): \(error)")
+                }
+            }
             if let found = RegistryCredentials(authFile: json, for: "\(image.registry)/\(image.repository)") {
                 return found
             }
