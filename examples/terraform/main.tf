@@ -1,4 +1,4 @@
-# The cluster of ../site.yaml, its profiles, and a token for its hosts. See docs/how-to/use-terraform.md.
+# The cluster of ../site.yaml, its profiles, and a token for its hosts. See docs/how-to/use-gitops.md#use-terraform.
 terraform {
   required_providers {
     kubernetes = { source = "hashicorp/kubernetes" }

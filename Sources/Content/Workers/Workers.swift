@@ -4,7 +4,7 @@ import EffectsLinux
 import Synchronization
 
 /// Runs jobs in child processes with limits on memory and processor time, so that no content can crash or exhaust the
-/// hub (see docs/decisions/workers.md).
+/// hub (see docs/decisions/helm.md).
 ///
 /// A process serves many jobs, since starting one costs more than resolving a cluster.
 public struct Workers: Sendable {

@@ -3,7 +3,7 @@ import HostDisk
 import HostStorage
 
 /// Makes two disks one RAID 1, which firmware and GRUB take for two ordinary disks
-/// (`docs/decisions/mirrored-boot-disks.md`).
+/// (`docs/decisions/boot-by-grub.md`).
 struct DiskMirror: Sendable {
     /// The array. The script `start-slot` assembles it under the same name.
     static let path = "/dev/md127"

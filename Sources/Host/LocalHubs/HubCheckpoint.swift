@@ -5,7 +5,7 @@ import HostStorage
 import HubSync
 
 /// A copy of the hub's data from before a new OS image has first run it, which the previous OS image puts back after a
-/// rollback (`docs/decisions/appliance.md`). Every step can be interrupted and repeated.
+/// rollback (`docs/decisions/local-management.md`). Every step can be interrupted and repeated.
 ///
 ///     VERSION, pki/   of the hub's data directory
 ///     data/           of its etcd, if this host is the only member

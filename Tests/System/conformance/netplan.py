@@ -101,7 +101,7 @@ def simplified(settings: Settings) -> Settings:
 
 
 def intended(device: dict, settings: Settings) -> Settings:
-    """Returns netplan's settings for a device with the differences that docs/decisions/netplan.md lists."""
+    """Returns netplan's settings for a device with the differences that docs/decisions/site-properties.md lists."""
     result = {key: value for key, value in settings.items() if key != "DHCP.CriticalConnection"}
     if "Network.DHCP" in settings:
         result |= {"Network.IgnoreCarrierLoss": ["yes"], "Network.KeepConfiguration": ["yes"]}

@@ -4,7 +4,7 @@ import Reports
 
 /// The address of a site's API server, according to its EdgeCluster.
 ///
-/// The hub has no credentials for sites (`docs/decisions/no-cluster-credentials-at-hub.md`), only the endpoints and the
+/// The hub has no credentials for sites (`docs/decisions/site-gateway.md`), only the endpoints and the
 /// CA bundle in `status.site`. The endpoint is validated, because a compromised host may have reported it.
 struct SiteEndpoint: Sendable, Hashable {
     /// `https://host:port`.

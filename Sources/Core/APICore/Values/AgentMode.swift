@@ -1,5 +1,5 @@
 /// The names that hub, installer and agent share for hosts whose operating system Corbel does not manage
-/// (`docs/decisions/platforms.md`).
+/// (`docs/decisions/distributions.md`).
 public enum AgentMode {
     /// What `options.system.uri` has in place of an image, as in Palette. Its digest is the empty string.
     public static let systemURI = "NA"

@@ -1,7 +1,7 @@
 import CorbelAPI
 import HostStateMachine
 
-/// A witness is a control-plane host with only the static pod of etcd; see `docs/decisions/witness.md`.
+/// A witness is a control-plane host with only the static pod of etcd; see `docs/decisions/etcd-maintenance.md`.
 ///
 /// kubeadm has no such role. A witness joins as any control-plane host, and then loses the other manifests, after which
 /// `kubeadm upgrade` treats it as a worker.

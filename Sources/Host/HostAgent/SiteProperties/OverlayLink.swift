@@ -2,7 +2,7 @@ import CorbelAPI
 import Effects
 import HostStorage
 
-/// The VXLAN device of a host's overlay (`docs/decisions/overlay.md`).
+/// The VXLAN device of a host's overlay (`docs/decisions/site-properties.md`).
 struct OverlayLink: Sendable {
     /// All hosts of the Ethernet segment. Switches flood this group even if they filter others (RFC 4541, 2.1.2).
     private static let group = "224.0.0.1"

@@ -2,7 +2,7 @@ import CorbelAPI
 import Distributions
 import Effects
 
-/// Asks the programs of a release of Kubernetes what they accept (`docs/decisions/program-schema.md`).
+/// Asks the programs of a release of Kubernetes what they accept (`docs/decisions/verdict.md`).
 struct ProgramSurvey {
     static let controlPlane = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 

@@ -10,7 +10,7 @@ struct SecureBootKeys: Sendable {
     static let publicKeyPath = "/usr/lib/corbel/system-key.gpg"
 
     private static let blockSize = 4096
-    private static let guide = "see docs/how-to/use-secure-boot.md"
+    private static let guide = "see docs/how-to/encrypt-hosts.md#use-secure-boot"
     /// Runs gpg with only the key in `$0`. Its directory is in memory, with a path short enough for a socket.
     private static let withKey = """
         GNUPGHOME=$(mktemp --directory --tmpdir=/dev/shm)

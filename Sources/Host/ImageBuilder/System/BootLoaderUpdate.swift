@@ -3,7 +3,7 @@ import Effects
 import HostDisk
 
 /// Puts a boot loader for UEFI into an OS image. The script `boot-loader` installs it on the hosts that upgrade to that
-/// image (`docs/decisions/boot-loader-updates.md`).
+/// image (`docs/decisions/boot-by-grub.md`).
 struct BootLoaderUpdate {
     private static let directory = "/usr/lib/corbel/boot"
 

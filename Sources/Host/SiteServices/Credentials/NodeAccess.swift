@@ -7,7 +7,7 @@ import Logging
 import ResourceClient
 
 /// Ends the access of kubelets whose host is revoked or has left, on the host that leads a site
-/// (docs/decisions/revocation.md).
+/// (docs/decisions/host-ca.md).
 ///
 /// Kubernetes revokes no certificate. But an admission policy can refuse everything that a kubelet writes, including
 /// the renewal of its certificate, and a kubelet reads only the Secrets of the pods that are bound to its node.

@@ -7,7 +7,7 @@ import NIOHTTP2
 /// The streams of one HTTP/2 connection. Assembles whole requests, dispatches them, and sends their responses.
 ///
 /// SwiftNIO implements the protocol. It would also create a channel with its own pipeline for each stream, which
-/// costs more than most requests do (`docs/decisions/http2-streams.md`).
+/// costs more than most requests do (`docs/decisions/fleet-index.md`).
 final class HTTP2Streams: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
     typealias OutboundOut = HTTP2Frame

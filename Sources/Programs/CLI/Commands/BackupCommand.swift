@@ -55,7 +55,7 @@ struct BackupCommand: ParsableCommand {
         @Option(help: "The hub's shared store, as for `serve`.", transform: { try EtcdAddress(argument: $0) })
         var store: EtcdAddress?
 
-        // The agent passes it; see docs/decisions/appliance.md.
+        // The agent passes it; see docs/decisions/local-management.md.
         @Option(name: .customLong("on-host"), help: .private)
         var ownHost: String?
 

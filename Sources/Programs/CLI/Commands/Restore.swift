@@ -40,7 +40,7 @@ struct Restore: TerminalCommand {
         help: "A host that was revoked after the backup, as NAME or NAMESPACE/NAME. May be repeated.")
     var revoked: [String] = []
 
-    // The agent passes it; see docs/decisions/appliance.md.
+    // The agent passes it; see docs/decisions/local-management.md.
     @Flag(name: .customLong("without-own-cluster"), help: .private)
     var discardsOwnCluster = false
 

@@ -1,4 +1,4 @@
-/// How a project gets the packs, profiles and templates of another: `docs/decisions/sharing.md`.
+/// How a project gets the packs, profiles and templates of another: `docs/decisions/tenants.md`.
 public enum Sharing {
     /// On a Namespace: the namespace whose objects it gets. On such a copy: the namespace of its original.
     public static let annotation = "corbel.dev/shared-from"

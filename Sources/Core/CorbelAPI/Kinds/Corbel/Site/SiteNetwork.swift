@@ -1,5 +1,5 @@
 /// A host's network in the schema of netplan (https://netplan.readthedocs.io/en/stable/netplan-yaml/): `network` in
-/// ``SiteProperties``. See `docs/decisions/netplan.md`.
+/// ``SiteProperties``. See `docs/decisions/site-properties.md`.
 public struct SiteNetwork: NestedObject {
     public final class Fields: Sendable {
         private let version = FieldSchema("version", schema: .integer("The version of netplan's schema.", 2...2))
