@@ -45,9 +45,12 @@ extension ControllerStateMachine {
 
     /// Refills each queue that had to drop keys, once it has room again. Dropped keys are late, never lost.
     mutating func refillOverflowedQueues() {
-        for index in queues.indices where queues[index].hasOverflowed && queues[index].hasRoom {
+        for index in queues.indices where queues[index].hasOverflowed {
+            let objects = cache.snapshot.list(reconcilers[index].primary)
+            queues[index].reserveRoom(for: objects.count)
+            guard queues[index].hasRoom else { continue }
             queues[index].clearOverflow()
-            for object in cache.snapshot.list(reconcilers[index].primary) { queues[index].add(object.key) }
+            for object in objects { queues[index].add(object.key) }
         }
     }
 

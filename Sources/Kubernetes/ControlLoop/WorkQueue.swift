@@ -15,7 +15,7 @@ public struct WorkQueue: Sendable {
     /// A preference lasts this long, for this many keys at most, and only matters in a queue of this length.
     private static let preference = (period: Duration.seconds(60), keys: 32, backlog: 100)
 
-    private let limit: Int
+    private var limit: Int
     private var preferred: [(key: ObjectKey, until: Timestamp)] = []
     private var waiting = FIFOQueue()
     private var delayed = DelayQueue()
@@ -77,6 +77,10 @@ public struct WorkQueue: Sendable {
         }
         if isDirty { add(key) }
     }
+
+    /// Raises the limit so that each of so many objects can both wait and be delayed. A queue that cannot hold them all
+    /// would overflow again whenever it is refilled.
+    public mutating func reserveRoom(for objects: Int) { limit = max(limit, 4 * objects) }
 
     /// Clears `hasOverflowed`; the caller is about to add every key again.
     public mutating func clearOverflow() { hasOverflowed = false }

@@ -469,6 +469,14 @@ import Testing
         #expect(machine.handle(.read(key("a"), stored), now: second(2), random: 0).count == 1)
     }
 
+    @Test("The last of more objects than a queue holds is reconciled, even if the others need nothing")
+    func outgrowsQueue() {
+        let settled = (0..<9).map { object("k\($0)", version: 5, data: ["source": "x", "copy": "x"]) }
+        var (machine, actions) = synced(settled + [object("z", version: 5, data: ["source": "x"])], queueLimit: 3)
+        for _ in 0..<10 { actions += machine.handle(.tick, now: second(1), random: 0) }
+        #expect(machine.inFlight.keys.map(\.key.name) == ["z"], "\(actions)")
+    }
+
     @Test("At most `maxInFlight` keys are in flight, and keys that do not fit into the queue are not lost")
     func boundsWorkInFlight() {
         let objects = (0..<5).map { object("k\($0)", version: 5, data: ["source": "x"]) }
