@@ -32,6 +32,7 @@ struct LayerIndex: SnapshotIndex {
     func isAffected(by change: CacheChange) -> Bool {
         let object = change.object
         let kind = object.groupKind
+        if kind == .volumeClaim, change.old?.awaitsExpansion != change.new?.awaitsExpansion { return true }
         if (change.old?.label(LayerInventory.layerLabel) ?? change.new?.label(LayerInventory.layerLabel)) != nil {
             // Operators write the status of their resources all the time, and no decision depends on it.
             return object.isDeleting || LayerPlan.readsStatus(of: kind) || change.differsOutsideStatus

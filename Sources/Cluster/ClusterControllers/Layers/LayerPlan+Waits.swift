@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Revisions
 
 // What a layer waits for.
 extension LayerPlan.Layer {
@@ -52,8 +53,10 @@ extension LayerPlan.Layer {
     /// The wait for the first APIService, Job or custom resource that reports a problem. Only updates heed it.
     var complaint: Wait? {
         objects.lazy.compactMap { object in
-            object.live.flatMap { LayerReadiness.isExempt($0) ? nil : LayerReadiness.complaint(of: $0) }
-                .map { wait(forReadinessOf: object.key, blocker: $0) }
+            // After a revert, a claim still requests the size that its volume may never reach.
+            guard let live = object.live, !LayerReadiness.isExempt(live), !object.source.object.requestsLess(than: live)
+            else { return nil }
+            return LayerReadiness.complaint(of: live).map { wait(forReadinessOf: object.key, blocker: $0) }
         }.first
     }
 

@@ -281,19 +281,19 @@ extension LayerSiteTests {
 
         for (sequence, size) in [(2, JSONValue.string("2Gi")), (3, .string("1Gi"))] {
             try await run(sequence, manifests(size))
-            if sequence == 2 {
-                let passes = Mutex(0)
-                try await reconcile {
-                    guard try await site.get(claim.key).requestedStorage == "2Gi" else { return false }
-                    return passes.withLock { count in
-                        count += 1
-                        return count == 5
-                    }
+            // The storage driver takes a moment, and the same leader has to notice when it has finished.
+            let polls = Mutex(0)
+            try await reconcile {
+                let isReplaced = try await site.get(set).finalizers == ["orphan"]
+                let stored = try await site.get(claim.key)
+                guard stored.awaitsExpansion else { return isReplaced }
+                #expect(!isReplaced)
+                polls.withLock { $0 += 1 }
+                if polls.withLock({ $0 }) == 10 {
+                    try await patch(claim.key, ["status": ["capacity": ["storage": "2Gi"]]], .status)
                 }
-                #expect(try await site.get(set).finalizers.isEmpty, "the volume is not expanded yet")
-                try await patch(claim.key, ["status": ["capacity": ["storage": "2Gi"]]], .status)
+                return false
             }
-            try await reconcile { try await site.get(set).finalizers == ["orphan"] }
             // This control plane has no garbage collector.
             try await patch(set, ["metadata": ["finalizers": []]])
             try await reconcile { try await site.find(set)?.claimTemplates.first?.requestedStorage == size }
