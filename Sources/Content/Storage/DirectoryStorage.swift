@@ -47,7 +47,11 @@ public struct DirectoryStorage: FileStorage {
     }
 
     public func read(_ key: String, from offset: Int64) async throws -> ByteStream {
-        guard let size = try await file(key)?.size else { throw StatusError(.notFound, "\(key) does not exist") }
+        guard let entry = try await mappingErrors({ try await disk.entry(at: path(key)) }) else {
+            throw StatusError(.notFound, "\(key) does not exist")
+        }
+        // The size of a symbolic link is not that of its file.
+        let size = entry.kind == .file ? Int64(entry.size) : .max
         let position = Mutex(offset)
         return ByteStream(unfolding: {
             let start = position.withLock { $0 }
@@ -119,7 +123,7 @@ public struct DirectoryStorage: FileStorage {
             return try await body()
         } catch let error as EffectError where error.code == .noSpace {
             throw StatusError(
-                .requestEntityTooLarge, "the disk of \(root) is full (\(error)): delete unused files, or enlarge it")
+                .requestEntityTooLarge, "the disk is full (\(error)): delete what is unused, or enlarge the disk")
         } catch let error as EffectError {
             throw StatusError(error.code == .notFound ? .notFound : .internalError, error.message)
         }

@@ -24,7 +24,7 @@ public struct BackupStorage: Sendable {
     /// The directory is created with its first backup.
     public init(directory: String, files: any FileStore) {
         root = directory.hasSuffix("/") ? directory : directory + "/"
-        let storage = DirectoryStorage(root: String(root.dropLast()), disk: files)
+        let storage = DirectoryStorage(root: root, disk: files)
         self.storage = storage
         candidates = { try await storage.topLevelFiles() }
     }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import EffectsLinux
 import PKI
@@ -130,6 +131,20 @@ struct BackupRotationTests {
             #expect(verified.code == 1 && verified.results.contains("can be restored"), "\(verified)")
             #expect(try await files.list(directory).map(\.name) == ["backup", "ours"])
             #expect(try await backUp("ours", to: "backup/\(partial)", in: directory).progress.contains("exists"))
+        }
+    }
+
+    @Test("A backup is read through a symbolic link")
+    func followsLink() async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            let storage = BackupStorage(directory: directory + "/backup", files: files)
+            let name = try #require(try await storage.names().first)
+            _ = try await SubprocessRunner().run(Command("ln", ["-s", name, directory + "/backup/latest"]))
+            let key = try RecoveryKey(
+                parsing: await files.read(directory + "/ours/" + RecoveryKey.path, limit: 4096), from: "")
+            #expect(try await BackupReader("latest", in: storage, key: key).manifest.time == clock.now)
         }
     }
 
