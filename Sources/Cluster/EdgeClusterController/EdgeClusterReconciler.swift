@@ -1,3 +1,4 @@
+import APIMachinery
 import ClusterControllers
 public import ControlLoop
 public import CorbelAPI
@@ -17,7 +18,7 @@ public import Revisions
 ///     Updating       the update is final
 ///     Deleting       the site has released every host
 public struct EdgeClusterReconciler: Reconciler {
-    public let name = "edge-cluster"
+    public let name = EdgeCluster.controllerName
     public var primary: GroupKind { EdgeCluster.groupKind }
     /// Only the status fields that the hub decides on wake the reconciler.
     public var predicate: ChangePredicate {

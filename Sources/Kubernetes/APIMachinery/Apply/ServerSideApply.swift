@@ -86,7 +86,15 @@ private struct ApplyOperation {
             manager: writer.manager, operation: .apply, subresource: writer.subresource)
         let entries = live.map { Self.entries(of: $0, writer, definition) } ?? []
         formerFields = entries.first { $0.identity == own }?.fields ?? FieldSet()
-        otherEntries = entries.filter { $0.identity != own }
+        otherEntries = entries.filter { $0.identity != own }.map(Self.withoutAdoptedSpec)
+    }
+
+    /// A restored hub adopts the spec that a site has. Users have written that, and their next apply must not conflict.
+    private static func withoutAdoptedSpec(_ entry: ManagedFieldsEntry) -> ManagedFieldsEntry {
+        guard entry.manager == EdgeCluster.controllerName, entry.operation == .update else { return entry }
+        var kept = entry
+        kept.fields[.field("spec")] = FieldSet()
+        return kept
     }
 
     /// Returns the entries of the live object. An object without known entries is owned entirely by the manager
@@ -137,4 +145,9 @@ private struct ApplyOperation {
         let pruned = schema.remove(formerFields, keeping: kept.union(.leaf), from: merged) ?? merged
         return Unstructured(json: pruned)
     }
+}
+
+extension EdgeCluster {
+    /// The name of the hub's reconciler of this kind, which is also its field manager.
+    public static let controllerName = "edge-cluster"
 }

@@ -36,6 +36,15 @@ struct ApplyRuleTests {
                 + "- .spec.color\n- .spec.replicas")
     }
 
+    @Test("A spec that a restored hub has adopted neither conflicts nor keeps a field that its user removes")
+    func adoptedSpecHasNoOwner() throws {
+        let live = ManagedFields.trackUpdate(
+            from: nil, to: Widget.object(["spec": ["color": "red", "replicas": 1]]),
+            by: FieldWriter(manager: EdgeCluster.controllerName, now: moment(0)), definition: Widget.definition)
+        let applied = try Self.apply(Widget.object(["spec": ["color": "blue", "replicas": 1]]), to: live)
+        #expect(try Self.apply(Widget.object(["spec": ["color": "blue"]]), to: applied).spec == ["color": "blue"])
+    }
+
     @Test("Fields without a known manager belong to before-first-apply")
     func unmanagedFieldsBelongToBeforeFirstApply() throws {
         let live = Widget.stored(["spec": ["color": "red", "replicas": 1]])
