@@ -9,8 +9,6 @@ public struct KubeClient: ResourceClient {
     let httpClient: any HTTPClient
     private let kinds: ServedKinds
     let headers: [HTTPRequest.Header]
-    /// Receives the text of each warning that the server adds to a response.
-    public var onWarning: (@Sendable (String) -> Void)?
     private static let metadataType =
         "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json"
     /// The maximum length of a response.
@@ -246,11 +244,6 @@ extension KubeClient {
         if body != nil { headers.append(HTTPRequest.Header("Content-Type", contentType)) }
         let request = HTTPRequest(method, url(path, query), headers: headers, body: body?.encoded ?? [])
         let response = try await httpClient.send(request, limit: responseLimit)
-        for header in onWarning == nil ? [] : response.headers where header.name.lowercased() == "warning" {
-            // `299 - "text"`, as in RFC 7234.
-            let quoted = header.value.drop { $0 != "\"" }.dropFirst().dropLast()
-            onWarning?(String(quoted.replacing(/\\(.)/) { $0.output.1 }))
-        }
         return try document(in: response, to: request)
     }
 

@@ -54,7 +54,9 @@ public struct ObjectApplier: Sendable {
     private static func rank(_ object: Unstructured) -> Int {
         switch object.groupKind {
         case Namespace.groupKind: 0
-        case EdgeCluster.groupKind: 2
+        // A host may name a Secret, and a cluster names hosts.
+        case EdgeHost.groupKind: 2
+        case EdgeCluster.groupKind: 3
         default: 1
         }
     }

@@ -5,7 +5,6 @@ import Operations
 import Planning
 import Reports
 import ResourceClient
-import Synchronization
 
 /// `corbel apply`.
 struct Apply: TerminalCommand {
@@ -54,12 +53,7 @@ struct Apply: TerminalCommand {
         let saved = try await context.savedPlan(plan)
         let manifests = if let saved { saved.manifests } else { try await context.manifests(files) }
         return try await context.connected(options) { connection in
-            // The API server repeats the warnings of the plan, for each object.
-            let shown = Mutex<Set<String>>([])
-            let warn: @Sendable (String) -> Void = { text in
-                if shown.withLock({ $0.insert(text).inserted }) { context.terminal.writeProgress("warning: \(text)\n") }
-            }
-            let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun, onWarning: warn)
+            let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun)
             let client = applier.client
             let prepared = try applier.prepare(manifests)
             let waits = !isDryRun && !waiting.doesNotWait
@@ -72,7 +66,7 @@ struct Apply: TerminalCommand {
             }
             if saved == nil {
                 let verdict = try await connection.planning.verdict(on: manifests, in: connection.namespace)
-                verdict.warnings.forEach(warn)
+                verdict.warnings.forEach(connection.warn)
                 for error in verdict.errors { context.show(error) }
                 guard verdict.errors.isEmpty else { return 1 }
             }

@@ -25,9 +25,9 @@ struct BackupCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Back up a hub while it is serving.",
             discussion: """
-                The backup is one file with a consistent snapshot of the store, the CA, all keys, and the registry. \
-                It is encrypted with the hub's recovery key, and gets its name only after it has been read back. The \
-                audit log is not included; copy DIR/audit separately.
+                The backup is one file with a consistent snapshot of the store, the CA, all keys, the audit log and \
+                the registry. It is encrypted with the hub's recovery key, and gets its name only after it has been \
+                read back.
 
                 With --keep, the file is named after the time, and this hub's oldest backups are then removed. \
                 Renamed backups are kept, and so is the newest one that has an undamaged store and registry.
@@ -64,7 +64,9 @@ struct BackupCommand: ParsableCommand {
         @OptionGroup var etcd: EtcdOptions
         @OptionGroup var registry: BucketOptions
 
-        @Flag(name: .customLong("without-registry"), help: "Exclude the registry, to copy it in another way.")
+        @Flag(
+            name: .customLong("without-registry"),
+            help: "Exclude the registry, with its packs, images, snapshots and history, to copy it in another way.")
         var excludesRegistry = false
 
         @Option(name: [.short, .long], help: "The output format.")

@@ -35,7 +35,9 @@ struct ClusterHistory: TerminalCommand {
             context.progress.event("older events are left out: the hub's registry lacks them, or you may not read it")
         }
         let events = (timeline?.events ?? []).filter { $0.time.map { since ?? $0 <= $0 && $0 <= until ?? $0 } == true }
-        if events.isEmpty { context.progress.event("nothing has happened in this period") }
+        if events.isEmpty, timeline?.archiveDigest == nil {
+            context.progress.event("nothing has happened in this period")
+        }
         let rows = events.map { [$0.time?.rfc3339 ?? "", $0.category.rawValue, $0.host ?? "", $0.message] }
         let text = events.isEmpty ? "" : TextTable(["Time", "Category", "Host", "Event"], rows).text
         context.terminal.writeResult(options.output.render(["items": .array(events.map(\.json))], text: text))

@@ -123,6 +123,9 @@ extension CommandContext {
             if action == .resume, found.phase == .aborted { throw UserFacingError.aborted(found) }
             guard let action, action.patch(found) != nil else {
                 let whole = try await connection.registry.completed(found, now: time.now)
+                if whole.archiveDigest != nil {
+                    progress.event("the forecast is left out: the hub's registry lacks it, or you may not read it")
+                }
                 return try await follow(whole, to: goal, connection.client, target.options, target.waiting)
             }
             let changed = try await connection.client.amend(found.key) { object in

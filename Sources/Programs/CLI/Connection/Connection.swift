@@ -6,6 +6,7 @@ import KubeClient
 import Kubeconfig
 import Planning
 import RegistryClient
+import Synchronization
 
 /// A connection to a server, and the identity that it uses.
 struct Connection: Sendable {
@@ -25,6 +26,8 @@ struct Connection: Sendable {
     let registry: RegistryClient
     /// Resolves clusters at the hub.
     let planning: PlanningClient
+    /// Shows a warning, unless the server has sent the same one, as it does with those of a plan for each object.
+    let warn: @Sendable (String) -> Void
 
     /// Returns a client for the kinds that the server serves, and a resolver for their names.
     func discovering() async throws -> (client: KubeClient, kinds: KindResolver) {
@@ -33,12 +36,8 @@ struct Connection: Sendable {
     }
 
     /// Returns an applier for the kinds that the server serves.
-    func applier(
-        force: Bool = false, isDryRun: Bool = false, onWarning: (@Sendable (String) -> Void)? = nil
-    ) async throws -> ObjectApplier {
-        let (discovered, kinds) = try await discovering()
-        var client = discovered
-        client.onWarning = onWarning
+    func applier(force: Bool = false, isDryRun: Bool = false) async throws -> ObjectApplier {
+        let (client, kinds) = try await discovering()
         return ObjectApplier(client: client, kinds: kinds, namespace: namespace, force: force, isDryRun: isDryRun)
     }
 
@@ -66,10 +65,13 @@ extension CommandContext {
         _ options: GlobalOptions, _ body: (Connection) async throws -> Value
     ) async throws -> Value {
         let context = try await kubeconfigs.load(options.kubeconfig).context(options.context)
-        let warn: @Sendable (String) -> Void = { [progress] in progress.event("warning: \($0)") }
+        let shown = Mutex<Set<String>>([])
+        let warn: @Sendable (String) -> Void = { [progress] text in
+            if shown.withLock({ $0.insert(text).inserted }) { progress.event("warning: \(text)") }
+        }
         return try await kubeconfigs.logIn(to: context, warn: warn) { login in
             do {
-                return try await body(connection(to: context, as: login, namespace: options.namespace))
+                return try await body(connection(to: context, as: login, namespace: options.namespace, warn: warn))
             } catch {
                 throw ConnectionDiagnosis.diagnose(error, server: context.route)
             }
@@ -77,7 +79,8 @@ extension CommandContext {
     }
 
     private func connection(
-        to context: KubeconfigFile.Context, as login: KubeconfigLoader.Login, namespace: String?
+        to context: KubeconfigFile.Context, as login: KubeconfigLoader.Login, namespace: String?,
+        warn: @escaping @Sendable (String) -> Void
     ) -> Connection {
         let http = login.httpClient
         let registry = RegistryClient(url: context.server, http: http, reachesOtherHosts: false, time: time)
@@ -87,7 +90,7 @@ extension CommandContext {
             user: login.user, certificateExpiry: login.certificateExpiry, registry: registry,
             planning: PlanningClient(server: context.server, http: http, registry: registry, time: time) {
                 [progress] in progress.event($0)
-            })
+            }, warn: warn)
     }
 }
 
