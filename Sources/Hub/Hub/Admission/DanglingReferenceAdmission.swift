@@ -19,7 +19,7 @@ struct DanglingReferenceAdmission: AdmissionPlugin {
             return switch request.object.groupKind {
             case EdgeHost.groupKind: try await bmcWarnings(request)
             case AlertReceiver.groupKind: try await selectorWarnings(request)
-            default: try await userWarnings(request)
+            default: try await subjectWarnings(request)
             }
         } catch {
             return []
@@ -48,23 +48,25 @@ struct DanglingReferenceAdmission: AdmissionPlugin {
         return ["\(field): \"\(receiver.clusterSelector)\" matches no cluster, so the receiver gets nothing for now"]
     }
 
-    /// Only those who may read users learn which ones exist.
-    private func userWarnings(_ request: AdmissionRequest) async throws -> [String] {
-        let known = request.old.map { RoleBinding($0).subjects.map(\.name) } ?? []
-        let added = RoleBinding(request.object).subjects.filter { $0.kind == .user && !known.contains($0.name) }
+    /// Only those who may read users or teams learn which ones exist.
+    private func subjectWarnings(_ request: AdmissionRequest) async throws -> [String] {
+        let known = request.old.map { RoleBinding($0).subjects } ?? []
+        let added = RoleBinding(request.object).subjects.filter { $0.kind != .serviceAccount && !known.contains($0) }
         var warnings: [String] = []
         for subject in added.prefix(10) {
+            let kind = subject.kind == .user ? User.definition : Team.definition
             let name = TenantName.shortName(ofUser: subject.name)
             let home = TenantName(ofUser: subject.name).systemNamespace
             let reading = RequestAttributes(
-                user: request.user, verb: "get", resource: User.definition.groupResource, namespace: home, name: name)
-            // The names of hosts and of an identity provider's users have prefixes.
+                user: request.user, verb: "get", resource: kind.groupResource, namespace: home, name: name)
+            // The names of hosts, of built-in groups and of an identity provider's users and groups have prefixes.
             guard !name.contains(":"), await authorizer.allows(reading),
-                try await client.find(User.self, namespace: home, name: name) == nil
+                try await !client.exists(ObjectKey(kind.groupKind, namespace: home, name: name))
             else { continue }
+            let noun = kind.kind.lowercased()
             warnings.append(
-                "subjects: there is no local user \"\(name)\"; `corbel user list` lists them, and the users of an "
-                    + "identity provider are named oidc:EMAIL")
+                "subjects: the hub has no \(noun) \"\(name)\"; `corbel \(noun) list` lists them, and the names from an "
+                    + "identity provider start with oidc:")
         }
         return warnings
     }

@@ -63,7 +63,10 @@ struct DanglingReferenceAdmissionTests {
             ["kind": "User", "name": "grace"], ["kind": "User", "name": "garce"], ["kind": "Group", "name": "staff"],
             ["kind": "User", "name": "oidc:ada@example.com"],
         ]
-        #expect(await warnings(about: binding).map { $0.contains("no local user \"garce\"") } == [true])
+        #expect(
+            await warnings(about: binding).map { $0.prefix { $0 != ";" } } == [
+                #"subjects: the hub has no user "garce""#, #"subjects: the hub has no team "staff""#,
+            ])
         #expect(await warnings(about: binding, mayRead: false).isEmpty)
     }
 }
