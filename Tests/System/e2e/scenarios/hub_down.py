@@ -1,10 +1,13 @@
-"""Without its hub, a site heals and scales its workloads and finishes an approved upgrade. The hub then catches up."""
+"""Without its hub, a site heals, scales and finishes an upgrade. The hub catches up, and so does one from a backup."""
+
+import shutil
+from pathlib import Path
 
 from corbel_dev.lab import systems
 from corbel_dev.lab.api import field, name
-from corbel_dev.lab.lab import SITE_API, first_wait
+from corbel_dev.lab.lab import CLUSTER, SITE_API, first_wait
 
-from .. import checks, workload
+from .. import checks, processes, workload
 from ..scenario import NEXT_SYSTEM, ROLLOUT, Scenario
 
 IS_SMALL = True
@@ -18,7 +21,10 @@ def run(test: Scenario):
     # Its budget blocks the first drain until it is scaled up, so no host goes down while the hub still runs.
     workload.start(test, control, others=[worker])
     system = systems.system(**NEXT_SYSTEM)
-    update = test.propose(lab.system_change(system))
+    backup = lab.directory / "hub.tar.age"
+    lab.hub.corbel("backup", "create", "--data-dir", lab.hub.data, "--to", backup)
+    change = lab.system_change(system)
+    update = test.propose(change)
     test.approve(update, "--downtime")
     checks.expect_prepared(test, update, hosts)
 
@@ -54,6 +60,33 @@ def run(test: Scenario):
         ),
     )
     test.expect_green()
+
+    before = processes.Snapshot(hosts)
+    restore_hub(test, backup)
+    test.check("the restored hub has the update that its backup lacks", name(update) in map(name, lab.updates()))
+    lab.hub.publish(system)
+    lab.hub.apply(*change)
+    test.expect_green()
+    test.check("the restore has restarted nothing at the site", not before.restarted(), before.restarted() or "")
+    test.roll_out(test.propose(lab.change("1.2.0", web={"values": "greeting: restored\n"})))
+    test.expect_green()
+
+
+def restore_hub(test: Scenario, backup: Path):
+    """Follows docs/how-to/back-up-and-restore.md, with nothing but the backup and the recovery key."""
+    hub = test.lab.hub
+    test.say("the hub is lost with its disk")
+    hub.kill()
+    key = shutil.copy(hub.data / "pki/recovery.key", backup.parent)
+    shutil.rmtree(hub.data)
+    hub.corbel("backup", "restore", "--from", backup, "--recovery-key", key, "--data-dir", hub.data)
+    hub.start()
+
+    def has_caught_up():
+        cluster = test.lab.cluster()
+        return "corbel.dev/restored" not in cluster["metadata"].get("annotations", {}), first_wait(cluster)
+
+    test.expect(f"the restored hub catches up with {CLUSTER}", has_caught_up)
 
 
 def expect_pods(test: Scenario, what: str, count: int):
