@@ -1,6 +1,6 @@
 # Tests for `promtool test rules`: when each alert of packaging/alerts.yaml fires, and which command it suggests. Time
 # starts at 0.
-rule_files: [../../packaging/alerts.yaml]
+rule_files: [../../../packaging/alerts.yaml]
 evaluation_interval: 5m
 tests:
   - interval: 5m
