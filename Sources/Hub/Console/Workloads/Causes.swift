@@ -73,7 +73,8 @@ enum Causes {
             if let path = subject.flatMap({ ConsolePath.workload($0, of: cluster) }) { return path }
             return finding.layer.map { ConsolePath.workloads(of: cluster, "layers", $0) } ?? tab("layers")
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: return tab("backups")
-        case .volumeSnapshotFailed, .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring: return tab("backups")
+        case .volumeSnapshotFailed: return tab("layers")
+        case .volumeBackupFailed, .volumeBackupOverdue, .volumeRestoring: return tab("backups")
         case .updateHalted: return tab("updates")
         case .siteUnreachable, .siteShutDown, .restored, .more, nil: return tab("history")
         case .kubernetesDown, .quorumLost, .noHosts, .datastoreAlarm, .datastoreNearlyFull: return tab("pools")
