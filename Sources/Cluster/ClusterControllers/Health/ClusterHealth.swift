@@ -158,7 +158,7 @@ struct ClusterHealth {
         return Finding(level: .yellow, reason: .componentFailing, message: message)
     }
 
-    /// That reconciler waits only for what has failed.
+    /// Returns a finding for each wait of ``VolumeSnapshotReconciler``, which waits only for what has failed.
     private static func volumeSnapshots(_ scope: ClusterScope) -> [Finding] {
         scope.snapshot.waits.of(VolumeSnapshotReconciler().name).flatMap(\.waits).map {
             Finding(level: .yellow, reason: .volumeSnapshotFailed, message: $0.message)
