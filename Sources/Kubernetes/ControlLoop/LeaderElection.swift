@@ -8,7 +8,7 @@ public import CorbelAPI
 ///
 /// Unlike client-go, a leader counts its deadline from its last successful request, and not from the response. Terms
 /// then never overlap, but two responses in a row have to fit into one deadline. So while responses are slow, the
-/// leader writes a lease that lasts up to four times as long.
+/// leader writes a lease that lasts up to four times as long. The only candidate always does.
 ///
 ///     state       event                          next        action
 ///     waiting     tick, attempt due              reading     read
@@ -97,10 +97,13 @@ public struct LeaderElection: Sendable {
     /// Whether the observed lease may be written without reading it first.
     private var isObservationFresh = false
     public private(set) var isLeading = false
+    /// Whether no other process could take over, so that a short lease would only end terms without need.
+    public var isOnlyCandidate = false
 
     public init(_ configuration: Configuration) { self.configuration = configuration }
 
     private var renewDeadline: Duration { configuration.renewDeadline + grantedExtension }
+    private var longestExtension: Duration { configuration.leaseDuration * 3 }
 
     /// When the next `tick` is due.
     public var nextWake: Timestamp? {
@@ -153,6 +156,7 @@ public struct LeaderElection: Sendable {
         requestStarted = now
         // More slowly than time passes, so that no write brings the expiry forward.
         wantedExtension = max(.zero, wantedExtension - configuration.retryPeriod / 2)
+        if isOnlyCandidate { wantedExtension = longestExtension }
         if isLeading, isObservationFresh, let observed {
             request = .writing
             return [.write(.update(Unstructured(claim(over: observed, wallClock: wallClock))))]
@@ -181,7 +185,7 @@ public struct LeaderElection: Sendable {
 
     private mutating func observe(_ lease: Lease?, now: Timestamp) {
         let latency = Duration.seconds((now - requestStarted).components.seconds)
-        wantedExtension = max(wantedExtension, min(latency * 8, configuration.leaseDuration * 3))
+        wantedExtension = max(wantedExtension, min(latency * 8, longestExtension))
         // Compare the spec, not the resourceVersion: a change to the metadata is no sign of life.
         if observed?.spec != lease?.spec || observed?.uid != lease?.uid { observedAt = now }
         observed = lease

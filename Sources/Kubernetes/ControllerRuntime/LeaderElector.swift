@@ -13,6 +13,8 @@ public struct LeaderElector: Sendable {
     private let time: any TimeSource
     private let random: any RandomSource
     private let logger: Logger
+    /// Returns whether no other process could take the lease. It is called before each attempt.
+    public var isOnlyCandidate: @Sendable () async -> Bool = { false }
 
     public init(
         _ configuration: LeaderElection.Configuration, client: any ResourceClient, time: any TimeSource,
@@ -67,6 +69,8 @@ public struct LeaderElector: Sendable {
         try await withThrowingDiscardingTaskGroup { group in
             // An error of a child cancels the group's children, but not this loop.
             while !Task.isCancelled, term?.isFinished != true {
+                let isAlone = await isOnlyCandidate()
+                candidate.election.withLock { $0.isOnlyCandidate = isAlone }
                 var last = LeaderElection.Event.tick
                 while let event = pending.first {
                     last = pending.removeFirst()

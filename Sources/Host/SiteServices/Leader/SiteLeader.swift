@@ -75,9 +75,10 @@ public struct SiteLeader: Sendable {
     private func currentCertificate() async -> [UInt8]? { try? await access.administratorCertificate() }
 
     private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
-        let election = LeaderElector(
+        var election = LeaderElector(
             LeaderElection.Configuration(identity: registration.name, lease: Self.lease),
             client: try await access.candidate(), time: effects.time, random: effects.random, logger: logger)
+        election.isOnlyCandidate = { await access.directory.isOnlyServer() }
         try await election.run(until: withdrawal) { transitions in
             leadership.startTerm(SiteLeadership.Term(number: transitions, site: access.inProject(site)))
             defer {

@@ -136,6 +136,18 @@ private struct LeaseServer {
         #expect(b.isLeading && fastServer.lease?.duration == .seconds(15))
     }
 
+    @Test("The only candidate outlasts a sudden stall, and shortens its lease once another could take over")
+    func onlyCandidateHasLongLease() {
+        var server = LeaseServer()
+        var a = candidate("a")
+        a.isOnlyCandidate = true
+        _ = step(&a, &server, at: 0)
+        for moment: Int64 in 1...50 { #expect(step(&a, &server, at: moment, reachable: false) == []) }
+        a.isOnlyCandidate = false
+        for moment: Int64 in 51...150 { #expect(step(&a, &server, at: moment) == []) }
+        #expect(a.isLeading && server.lease?.duration == .seconds(15))
+    }
+
     @Test("A process that restarts with the same identity counts as a new leader")
     func restartStartsNewTerm() {
         var server = LeaseServer()

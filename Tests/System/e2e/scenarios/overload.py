@@ -4,7 +4,6 @@ import time
 
 from corbel_dev.lab.host import Host
 
-from .. import checks
 from ..scenario import Scenario
 
 ON_REQUEST = True
@@ -21,17 +20,15 @@ def run(test: Scenario):
     term = lease("leaseTransitions")
     for number in range(3):
         host.run("systemd-run", f"--unit=load-{number}", "sh", "-c", "while :; do :; done")
-    durations = []
-    with checks.sampling(lambda: durations.append(lease("leaseDurationSeconds"))):
-        for cores in [0.3, 0.12]:
-            test.say(f"the host has {cores} cores for a minute")
-            host.limit_cpu(cores)
-            time.sleep(60)
-        host.limit_cpu(None)
+    for cores in [0.3, 0.12]:
+        test.say(f"the host has {cores} cores for a minute")
+        host.limit_cpu(cores)
+        time.sleep(60)
+    host.limit_cpu(None)
     host.run("systemctl", "stop", "load-*")
-    test.check("the leader has extended its lease", max(durations) > 15, f"to {max(durations)} s")
+    duration = lease("leaseDurationSeconds")
+    test.check("the leader has the longest lease", duration == 60, f"{duration} s")
     test.check("it has kept that lease", lease("leaseTransitions") == term)
-    test.expect("the lease gets short again", lambda: ((seen := lease("leaseDurationSeconds")) == 15, seen))
 
     term = lease("leaseTransitions")
     ends = agent_log(host).count("stopped leading")
