@@ -16,6 +16,7 @@ import HostStorage
 ///         <stage>                empty until the stage has ended; then removed, or the reason why it failed
 ///         trial, agent           this boot uses up a try; the agent has started in it
 ///         fallback               no tries are left, so this boot uses the last good documents
+///         undo                   why a removed step has not been undone
 ///         persistent-paths       empty, or why a persistent path is not mounted
 public struct BootStages: Sendable {
     /// The stages of a boot, in order.
@@ -95,9 +96,12 @@ public struct BootStages: Sendable {
 
     func hasFallenBack() async throws -> Bool { try await files.exists(records + "/fallback") }
 
+    /// Whether this boot is one of the first with new stages.
+    public func isTrialBoot() async throws -> Bool { try await files.exists(records + "/trial") }
+
     /// Keeps the machine from restarting for lack of an agent.
     func recordAgentStart() async throws {
-        if try await files.exists(records + "/trial") { try await write([], to: records + "/agent") }
+        if try await isTrialBoot() { try await write([], to: records + "/agent") }
     }
 
     /// - Parameter failure: Why the stage has failed; `nil` if it has succeeded.

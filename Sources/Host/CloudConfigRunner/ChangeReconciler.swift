@@ -9,10 +9,12 @@ struct ChangeReconciler: Sendable {
     let files: any FileStore
     let commands: any CommandRunner
     let logger: Logger
+    /// The file that has the last failure, until a later run succeeds.
+    let failurePath: String
 
     private var runner: StageRunner { StageRunner(files: files, commands: commands, logger: logger) }
 
-    /// A failure is only logged, since the stage that follows may be the one that frees a full disk.
+    /// A failure is only recorded, since the stage that follows may be the one that frees a full disk.
     ///
     /// - Parameters:
     ///   - occasions: Those for which `sources` has all actions.
@@ -20,6 +22,8 @@ struct ChangeReconciler: Sendable {
     func reconcile(
         _ occasions: [ChangeOwner.Occasion], with sources: [StageSource], only isIncluded: ((String) -> Bool)? = nil
     ) async throws {
+        // Only a run for all paths tries everything again.
+        if isIncluded == nil { try? await files.remove(failurePath) }
         try await attempt {
             if occasions.contains(.setup) { try await removeMarker(unlessIn: sources) }
             guard try await hasRecords() else { return }
@@ -74,6 +78,7 @@ struct ChangeReconciler: Sendable {
         } catch {
             try Task.checkCancellation()
             logger.warning("cannot undo a removed step", metadata: ["error": "\(error)"])
+            try? await files.writeDurably(failurePath, Array("\(error)".utf8.prefix(1000)), mode: 0o600)
         }
     }
 }

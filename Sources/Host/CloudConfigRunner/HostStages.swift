@@ -24,7 +24,9 @@ public struct HostStages: Sendable {
     let boot: BootStages
 
     private var runner: StageRunner { StageRunner(files: files, commands: commands, logger: logger) }
-    var reconciler: ChangeReconciler { ChangeReconciler(files: files, commands: commands, logger: logger) }
+    var reconciler: ChangeReconciler {
+        ChangeReconciler(files: files, commands: commands, logger: logger, failurePath: boot.records + "/undo")
+    }
 
     static func marker(of origin: StageSource.Origin, in stage: StageName) -> String {
         "\(appliedDirectory)/\(origin.rawValue)-\(stage.rawValue)"

@@ -98,6 +98,12 @@ public struct StageOccasions: Sendable {
         }
     }
 
+    /// Throws ``HostFailure`` if the last attempt to undo a removed step has failed.
+    public func confirmUndone() async throws {
+        guard let reason = try? await effects.files.read(stages.reconciler.failurePath, limit: 4096) else { return }
+        throw HostFailure(.stageFailed, "cannot undo a removed step: \(String(repairing: reason))")
+    }
+
     /// Does the second half of ``reconcile(_:administratorKeys:)``.
     public func reconcileAccess(_ documents: StageDocuments, administratorKeys: [String]) async throws {
         try await reconcileAccess(stages.ownSources() + documents.sources, administratorKeys)
@@ -152,7 +158,8 @@ public struct StageOccasions: Sendable {
 
     // MARK: Joining and leaving
 
-    /// Runs the install and boot stages of the cluster that the host joins, unless the system has started with them.
+    /// Runs the install stages of the cluster that the host joins, and proposes its boot stages, unless the system has
+    /// started with them.
     ///
     /// - Returns: Whether the host must reboot first, after which the call is repeated.
     public func join(_ all: StageDocuments) async throws -> Bool {
@@ -173,16 +180,9 @@ public struct StageOccasions: Sendable {
             }
             try await propose(documents)
         }
-        let used = BootStages.all.filter { stage in sources.contains { $0.hasSteps(in: stage) } }
-        // `fs` mounts what running services would not notice. Only another boot clears the failure of this one.
-        if failure != nil || used.contains(where: { $0 != .network && $0 != .boot }) { return true }
-        if !documents.persistentPaths.isEmpty { return true }
-        for stage in used { try await stages.run(stage, from: sources) }
-        if !used.isEmpty {
-            // At boot, containerd would start after these stages. It has no containers yet.
-            _ = try await effects.commands.run(Command("systemctl", ["daemon-reload"]))
-            try await effects.services.restart("containerd")
-        }
+        // Only a boot puts stages on trial, and only another boot clears the failure of this one.
+        let hasSteps = BootStages.all.contains { stage in sources.contains { $0.hasSteps(in: stage) } }
+        if hasSteps || failure != nil || !documents.persistentPaths.isEmpty { return true }
         try await boot.adopt(documents)
         return false
     }
@@ -206,7 +206,14 @@ public struct StageOccasions: Sendable {
     public func forgetCluster() async throws {
         // Without its own user data, the next boot skips too much, but only until the agent has started again.
         let own = (try? await stages.ownSources()) ?? []
-        for slot in [Slot.a, .b] { try await boot.replace(with: StageDocuments(), own: own, in: slot) }
+        let booted = try await effects.slots.bootedSlot()
+        try await boot.replace(with: StageDocuments(), own: own, in: booted.other)
+        if try await boot.isOnTrial(booted) {
+            // As in a rollback, the next boot then restores /etc.
+            try await boot.propose(StageDocuments(), own: own, for: booted)
+        } else {
+            try await boot.replace(with: StageDocuments(), own: own, in: booted)
+        }
         try await boot.adopt(StageDocuments())
         try await boot.record(.reconcile, failure: nil)
     }

@@ -117,7 +117,8 @@ public struct HostMachineReconciler: Reconciler {
         updated.desired = revision.hostState
         let task = HostTask(
             id: id, type: .bootstrap, target: revision.hostState, epoch: scope.epoch,
-            leaseTransitions: term.transitions, parameters: parameters)
+            leaseTransitions: term.transitions, validateTimeout: scope.updatePolicy.validateTimeout,
+            validateLimit: scope.validateLimit, parameters: parameters)
         updated.attempt(task, now: now)
         decision.update(updated, from: host)
         decision.wait(scope.joinWait(of: host))

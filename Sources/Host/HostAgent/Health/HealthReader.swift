@@ -42,6 +42,7 @@ struct HealthReader: Sendable {
         observation.health.agent = .healthy
         let stages = BootStages(files: effects.files, dataDirectory: record.directory)
         observation.health.stages = await signal { try await stages.health() }
+        observation.health.hasNewStages = (try? await stages.isTrialBoot()) == true
         // An error from `ip` is no reason to roll back a system.
         observation.health.network = await network ?? .healthy
         observation.health.nodeService = await nodeService

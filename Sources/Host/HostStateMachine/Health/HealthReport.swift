@@ -27,6 +27,8 @@ public struct HealthReport: Sendable, Hashable {
     public var agent: HealthSignal
     /// Whether the user's stages have succeeded: those of this boot, and the last run of `reconcile`.
     public var stages = HealthSignal.healthy
+    /// Whether this boot tries new stages in the slot that the host ran before.
+    public var hasNewStages = false
     /// Whether the distribution's service that runs the node's pods is active. This needs no API server.
     public var nodeService: HealthSignal
     /// Whether the host's Node is Ready. Only a responding API server can tell.

@@ -20,7 +20,7 @@ extension HostStateMachine {
     }
 
     /// Ends the rollback from a system that did not reach the hub, when no neighbour could tell whether the hub was up.
-    /// The previous OS image reached the hub before the trial.
+    /// The previous OS image reached the hub before the trial. The same holds for new stages in the same slot.
     ///
     ///     the previous OS image now           | so                     | then
     ///     reaches it within its grace period| the image is at fault  | Reverted, cause Host
@@ -34,7 +34,7 @@ extension HostStateMachine {
             return
         }
         guard health.isHealthy(for: configuration.settlePeriod) else { return }
-        guard progress.task.type == .repave else { return advance() }
+        guard progress.task.type == .repave || progress.task.type == .reboot else { return advance() }
         record.current = nil
         accept(progress.task)
     }
@@ -42,6 +42,10 @@ extension HostStateMachine {
     private mutating func blameImageForHub(_ progress: TaskProgress) {
         var blamed = progress
         blamed.cause = .host
+        guard progress.newSlot != nil else {
+            blamed.message += "; with its previous stages, it reached the hub before and after"
+            return set(blamed)
+        }
         blamed.message += "; the previous OS image reached the hub before and after"
         let failure = progress.task.target.map { JournalEntry.failedImage(digest: $0.osDigest) }
         // Written twice, as in `rollBack`.

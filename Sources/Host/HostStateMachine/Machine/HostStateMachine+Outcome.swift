@@ -219,7 +219,7 @@ extension HostStateMachine {
         default: next.clock = nil
         }
         if step == .rebooting {
-            next.awaitsHub = next.newSlot != nil && (reachesHub || next.task.parameters.isFallback)
+            next.awaitsHub = reachesHub || next.task.parameters.isFallback
         }
         if step == .switchingAgent { next.awaitsHub = reachesHub }
         if step == .validating || step == .settling { health = HealthTracker() }

@@ -5,7 +5,7 @@ import CorbelAPI
 ///     stage                               | its failure arrives as      | then
 ///     around the writing of a slot        | a failed action             | Failed; nothing has changed yet
 ///     of a boot that the task requested   | a failing health signal     | rollback, without waiting for the deadline
-///     of a joining host                   | a failed action             | rollback
+///     of a joining host                   | a failed action             | rollback; a reboot if the hub is lost
 ///     reconcile                           | a failed action             | rollback
 ///     reconcile, before the task's reboot | a failed action             | next step: it runs again after the boot
 ///     any, during a rollback              | either                      | next step
@@ -35,7 +35,8 @@ extension TaskProgress {
 
     /// Whether the rollback of a reboot may be failing because of the stages of this boot. It must then still reboot.
     var mayBeBrokenByBoot: Bool {
-        task.type == .reboot && step == .configuringBack && (reason == .stageFailed || reason == .notHealthy)
+        task.type == .reboot && step == .configuringBack
+            && [.stageFailed, .notHealthy, .hubUnreachable].contains(reason)
     }
 
     /// Whether the task continues if a stage fails in the current step.

@@ -21,7 +21,11 @@ extension HostStateMachine {
     mutating func observe(_ report: HealthReport) {
         reachesHub = report.hub == .healthy
         observeAPIServers(report)
-        if reachesHub, world?.isOnTrial == true { record.current?.awaitsHub = false }
+        if world?.isOnTrial == true {
+            if reachesHub { record.current?.awaitsHub = false }
+        } else if record.current?.hasRebooted == true, reachesHub || !report.hasNewStages {
+            record.current?.awaitsHub = false
+        }
         guard let progress = record.current else { return }
         var report = isRepairing ? report.duringRepair : report
         if !progress.isValidatingBoot { report.stages = .healthy }
@@ -77,7 +81,7 @@ extension HostStateMachine {
             rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
         case .clusterFailing(let findings) where findings.map(\.subject) == [HealthVerdict.hubSubject]:
             guard isOverLimit || isLeavingCluster else { return }
-            rollBack(.cluster, .hubUnreachable, "the new OS image did not reach the hub: \(findings[0].detail)")
+            rollBackWithoutHub(progress, findings[0])
         case .clusterFailing(let findings):
             // The cluster that a host is leaving may no longer exist.
             if isOverLimit || isLeavingCluster {
@@ -96,14 +100,24 @@ extension HostStateMachine {
         }
     }
 
-    /// Rolls back a new OS image that fails even without Kubernetes. A host without a network would otherwise try to
-    /// join forever, since its cluster seems to be unavailable.
+    /// Rolls back a new OS image or new stages that fail even without Kubernetes. A host without a network would
+    /// otherwise try to join forever, since its cluster seems to be unavailable.
     private mutating func enforceBootstrapDeadline(_ progress: TaskProgress) {
-        guard progress.task.type == .bootstrap, progress.step == .applying, let world, world.isOnTrial,
-            !world.hasDatastoreMember, moment.uptime >= progress.task.validateTimeout,
-            case .hostFailing(let findings) = health.verdict
+        guard progress.task.type == .bootstrap, progress.step == .applying, let world,
+            world.isOnTrial || progress.awaitsHub, !world.hasDatastoreMember,
+            moment.uptime >= progress.task.validateTimeout
         else { return }
-        rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
+        switch health.verdict {
+        case .hostFailing(let findings): rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
+        // Without Kubernetes, only the hub can be the cluster's failure.
+        case .clusterFailing(let findings): rollBackWithoutHub(progress, findings[0])
+        default: break
+        }
+    }
+
+    private mutating func rollBackWithoutHub(_ progress: TaskProgress, _ finding: HealthVerdict.Finding) {
+        let subject = progress.newSlot == nil ? "after its reboot, the host" : "the new OS image"
+        rollBack(.cluster, .hubUnreachable, "\(subject) did not reach the hub: \(finding.detail)")
     }
 
     private mutating func enforceSettlingDeadline(_ progress: TaskProgress, _ clock: ValidationClock) {

@@ -12,7 +12,7 @@ import CorbelAPI
 ///     Bootstrap, other image  | downloading writing importing       | undoing returning
 ///                             | prepared rebooting applying         |
 ///                             | validating                          |
-///     Bootstrap               | prepared applying validating        | undoing
+///     Bootstrap               | prepared applying validating        | undoing [rebootingBack]
 ///       of an existing member |                                     | [returning]
 ///     UpgradeKubernetes       | prepared [snapshotting] applying    | undoing configuringBack settling
 ///                             | configuring validating              |
@@ -103,8 +103,8 @@ struct StepSequence {
         // than the control plane, but not newer.
         case .repave where progress.newSlot != nil: [.returning] + undoing + configuringBack + settling
         case .bootstrap:
-            (progress.mayBeOnlyDatastoreMember ? [] : [.undoing]) + (progress.newSlot == nil ? [] : [.returning])
-                + testingHub
+            (progress.mayBeOnlyDatastoreMember ? [] : [.undoing] + leavingStages)
+                + (progress.newSlot == nil ? [] : [.returning]) + testingHub
         case .upgradeKubernetes: [.undoing] + configuringBack + settling
         case .repave: (progress.changesKubernetesImage ? undoing : []) + configuringBack + settling
         // Site properties fail before the reboot.
@@ -129,6 +129,10 @@ struct StepSequence {
 
     private var undoing: [TaskProgress.Step] { progress.changesKubernetes ? [.undoing] : [] }
     private var settling: [TaskProgress.Step] { progress.wasBootstrapped ? [.settling] : testingHub }
+    /// Only a boot undoes the stages of a cluster that the host has failed to join, and they may have cut it off.
+    private var leavingStages: [TaskProgress.Step] {
+        progress.newSlot == nil && progress.awaitsHub ? [.rebootingBack] : []
+    }
     private var testingHub: [TaskProgress.Step] { progress.reason == .hubUnreachable ? [.settling] : [] }
     private var configuringBack: [TaskProgress.Step] { progress.previous == nil ? [] : [.configuringBack] }
 }

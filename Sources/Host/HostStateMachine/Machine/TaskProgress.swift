@@ -19,7 +19,8 @@ public struct TaskProgress: Sendable, Hashable {
     public var clock: ValidationClock?
     /// Whether the target has another agent than the one that accepted the task.
     public var changesAgent = false
-    /// Whether the previous OS image or agent reached the hub just before it ended, and the new one has not yet.
+    /// Whether the host reached the hub just before its reboot or its new agent, and has not since. A reboot that
+    /// changes neither the OS image nor the stages does not need the hub.
     public var awaitsHub = false
     /// The cause of the rollback.
     public var cause: HostTaskStatus.Cause?
@@ -59,6 +60,9 @@ public struct TaskProgress: Sendable, Hashable {
     var isJoining: Bool {
         task.type == .bootstrap && step == .applying && task.parameters.mode == .join
     }
+
+    /// Whether the current step follows the task's reboot, if it has one.
+    var hasRebooted: Bool { step == .validating || task.type == .bootstrap && step == .applying }
 
     /// Whether the task renders its settings and reboots, and does nothing else.
     var isPlainReboot: Bool { task.type == .reboot && !changesKubernetes }

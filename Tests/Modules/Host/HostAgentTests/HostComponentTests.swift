@@ -111,7 +111,7 @@ struct HostComponentTests {
         let reader = HealthReader(
             effects: host.effects, hostName: TestHost.name, address: TestHost.address, site: host.site,
             record: host.executor.record)
-        let reporter = HealthReporter(
+        var reporter = HealthReporter(
             interval: nil, reader: reader, link: link, runtime: ComponentRuntime(time: host.time, logger: host.logger),
             localManagement: nil, send: { event in if case .health(let health) = event { sent.change { $0 = health } } }
         )

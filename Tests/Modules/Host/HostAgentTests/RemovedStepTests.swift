@@ -25,6 +25,17 @@ struct RemovedStepTests {
 
     private func writing(_ files: JSONValue) -> JSONValue { ["stages": ["boot": [["files": files]]]] }
 
+    @Test("An undo that fails is recorded until a later one succeeds")
+    func recordsFailure() async throws {
+        try await files.makeDirectory("/run/corbel/stages", mode: 0o700)
+        for status: Int32 in [1, 0] {
+            let commands = RecordedCommands { _ in CommandResult(.exited(status)) }
+            let reconciler = HostStages(files: files, commands: commands, logger: logger).reconciler
+            try await reconciler.reconcile([.boot], with: [])
+            #expect(try await files.exists(reconciler.failurePath) == (status != 0))
+        }
+    }
+
     @Test("A file with the keys of Secrets stays")
     func keepsEncryptionKeys() async throws {
         try await ScratchSystem.with { system in

@@ -93,13 +93,13 @@ struct StageOccasionsTests {
     }
 
     @Test(
-        "A joining host runs the install stages once, and reboots only for stages that precede its services",
-        arguments: [("rootfs", true), ("initramfs", true), ("fs", true), ("network", false), ("boot", false)])
+        "A joining host runs the install stages once, and reboots only for boot stages",
+        arguments: [("rootfs", true), ("fs", true), ("network", true), ("boot", true), ("before-reset", false)])
     func join(stage: String, reboots: Bool) async throws {
         let host = try Host(own: ["stages": Self.stages("own", "after-install", "boot")])
         let documents = StageDocuments(profile: Self.stages("profile", stage, "after-install", "reconcile"))
         for _ in 1...2 { #expect(try await host.occasions.join(documents) == reboots) }
-        #expect(host.ran.names == ["profile after-install"] + (reboots ? [] : ["profile \(stage)"]))
+        #expect(host.ran.names == ["profile after-install"])
         try await host.stages.boot.adopt(host.stages.boot.documents(of: .a))
         #expect(try await host.occasions.join(documents) == false, "the boot has run them")
         try await host.stages.boot.record(.rootfs, failure: "it failed")

@@ -131,4 +131,62 @@ struct StandaloneTests {
         }
         #expect(run(&world)?.message == "not healthy in time: network: down" && world.booted == .a)
     }
+
+    @Test("A host whose cluster's stages cut it off is reset, and reboots without them")
+    func rollsBackJoinThatStagesCutOff() {
+        var world = Self.spare()
+        var task = CrashWorld.task(.bootstrap, parameters: TaskParameters { $0.mode = .join })
+        task.target = CrashWorld.old
+        task.gate = .prepare
+        world.standaloneTask = nil
+        world.spec.task = task
+        world.joinsAfterReboot = true
+        _ = run(&world, rounds: 3)
+        world.spec.task?.gate = .proceed
+        world.feed(.specChanged(world.spec))
+        let reachable = world.changeHealth
+        world.run { $0.boots == 2 }
+        world.failing["bootstrap"] = .init(failure: HostFailure(.unavailable, "no join material"))
+        world.changeHealth = { _, report in
+            report = HealthReport(network: .healthy, agent: .healthy)
+            report.hub = Self.down
+            report.hasNewStages = true
+        }
+        world.run { $0.boots == 3 }
+        world.changeHealth = reachable
+        world.run()
+        #expect(world.status?.phase == .reverted && world.status?.reason == .hubUnreachable)
+        #expect(world.status?.cause == .host)
+        #expect(world.performed.filter { $0 == "resetHost" || $0 == "reboot" }.suffix(2) == ["resetHost", "reboot"])
+        #expect(world.reports.allSatisfy { $0.failedImages.isEmpty })
+    }
+
+    @Test(
+        "A reboot that loses the hub is rolled back if it has new stages, unless the neighbours have lost it too",
+        arguments: [(true, true, .notHealthy), (true, false, nil), (true, nil, .hubUnreachable), (false, nil, nil)]
+            as [(Bool, Bool?, HostTaskStatus.Reason?)])
+    func rollsBackStagesWithoutHub(hasNewStages: Bool, neighbourReaches: Bool?, reason: HostTaskStatus.Reason?) {
+        var task = CrashWorld.task(.reboot)
+        task.target = CrashWorld.old
+        task.target?.revision = "r2"
+        task.gate = .prepare
+        var world = CrashWorld(.good, task: task)
+        world.changeHealth = { _, report in report.hub = .healthy }
+        let reachable = world.changeHealth
+        _ = run(&world, rounds: 3)
+        world.spec.task?.gate = .proceed
+        world.feed(.specChanged(world.spec))
+        world.run { $0.boots == 2 }
+        world.changeHealth = { _, report in
+            report.hub = Self.down
+            report.hasNewStages = hasNewStages
+            report.neighbourReachesHub = neighbourReaches
+        }
+        world.run { $0.boots == 3 || $0.hasEnded }
+        world.changeHealth = reachable
+        world.run()
+        #expect(world.status?.phase == (reason == nil ? .done : .reverted) && world.status?.reason == reason)
+        #expect(world.configured == (reason == nil ? "r2" : "r1"))
+        #expect(world.reports.allSatisfy { $0.failedImages.isEmpty })
+    }
 }
