@@ -136,7 +136,10 @@ public struct ClusterUpdateReconciler: Reconciler {
         rollout.prepare(&decision)
         // The storage may not work until the control plane is repaired.
         let isRepairing = rollout.hosts.contains(where: context.needsRepair)
-        guard isRepairing || UpdateVolumeSnapshots(before: update, in: context.scope).ensure(&status, &decision) else {
+        let snapshots = UpdateVolumeSnapshots(before: update, in: context.scope)
+        // Downloads may take days, and what applications write meanwhile belongs into the snapshots.
+        let needsSnapshots = !isRepairing && !snapshots.sources.isEmpty && rollout.isAboutToChange
+        if needsSnapshots, !snapshots.ensure(&status, &decision) {
             if context.scope.awaitsHosts { status.pause(now: context.now) }
             return
         }

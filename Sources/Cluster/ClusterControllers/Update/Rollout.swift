@@ -180,6 +180,13 @@ struct Rollout {
         }
     }
 
+    /// Whether nothing else keeps the update from taking a host down, or from applying its layers.
+    var isAboutToChange: Bool {
+        let gates = RolloutGates(context: context, hosts: hosts)
+        if isComplete { return gates.content == nil && context.missingContent == nil }
+        return hosts.contains { if case .takeDown = step(for: $0, gates) { true } else { false } }
+    }
+
     /// Continues with hosts in flight, and starts the next one if the gates allow it.
     func proceed(_ decision: inout Decision) -> Progress {
         let gates = RolloutGates(context: context, hosts: hosts)

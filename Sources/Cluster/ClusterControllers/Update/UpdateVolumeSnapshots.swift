@@ -27,7 +27,6 @@ struct UpdateVolumeSnapshots {
     /// Returns whether the update may continue. Once all snapshots are ready, its status says so, and it never waits
     /// for them again: the update itself may take the storage driver down.
     func ensure(_ status: inout UpdateStatus, _ decision: inout Decision) -> Bool {
-        if sources.isEmpty { return true }
         var waits: [Wait] = []
         var count = 0
         for source in sources {

@@ -245,6 +245,8 @@ import Testing
         world.run(rounds: 3)
         set("volumeSnapshots", to: ["name": "data", "namespace": "shop"], in: &world)
         world.approve()
+        world.run { !$0.site.snapshot.list(Self.snapshotKind).isEmpty }
+        #expect(world.hostPhases.values.contains("Prepared"), "the snapshots follow the download")
         world.run(rounds: 20)
         #expect(Set(world.hostPhases.values) == ["Prepared"] && world.waitReasons.contains("VolumeSnapshotNotReady"))
         finishSnapshots(["readyToUse": true], in: &world)
