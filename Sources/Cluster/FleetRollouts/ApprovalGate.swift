@@ -90,8 +90,10 @@ extension EdgeCluster {
     /// The worst problem in ``gatingHealth``; `nil` if there is none.
     var healthProblem: String? {
         // Some hosts are always busy, the next update supersedes a halted one, and the wrong clock may be the hub's.
-        // A CA that is about to expire still works, and only updates replace it.
-        let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted, .clockSkew, .caExpires]
+        // A CA that is about to expire still works, and only updates replace it. A Job may queue for a node.
+        let tolerated: [HealthStatus.Reason?] = [
+            .resourceThreshold, .updateHalted, .clockSkew, .caExpires, .podUnschedulable,
+        ]
         let health = gatingHealth
         let level = health.level
         let fallback = "its health is \(level.label)"

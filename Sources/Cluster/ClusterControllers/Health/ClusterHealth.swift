@@ -31,6 +31,7 @@ struct ClusterHealth {
         let groups: [[Finding]] = [
             hosts.isEmpty ? [noHosts] : ofHosts, Self.datastore(scope),
             Self.pods(scope).map { Self.attributed($0, scope, layers) },
+            Self.unschedulablePods(scope, layers, now: now),
             layers.flatMap(Self.findings(of:)), Self.updates(scope), Self.certificates(scope),
             Self.cas(hosts, now: now),
             Self.endpoint(scope), Self.shutdown(scope), snapshots, Self.volumeSnapshots(scope),
@@ -248,6 +249,14 @@ struct ClusterHealth {
         let target: ClusterRevision? = scope.activeUpdate.flatMap { scope.find($0.toRevision) }
         let revisions = [scope.revision, target].compactMap(\.self)
         return images.map { $0.finding(layers: revisions.flatMap(\.layers)) } + others
+    }
+
+    /// The readiness of its layer covers the pod of a layer. A queue of pods must not crowd out other findings.
+    private static func unschedulablePods(
+        _ scope: ClusterScope, _ layers: [LayerPlan.Layer], now: Timestamp
+    ) -> [Finding] {
+        let overdue = UnschedulablePod.all(in: scope).filter { $0.deadline <= now }
+        return Array(overdue.map { attributed($0.finding, scope, layers) }.filter { $0.layer == nil }.prefix(3))
     }
 
     /// Returns a finding for a container that cannot start without intervention, although it has its image.

@@ -98,9 +98,9 @@ public struct ClusterStatusReconciler: Reconciler {
         writeCounts(scope, into: &status)
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
         let health = ClusterHealth(scope, layers: plan?.layers ?? [], now: now)
-        if let deadline = edgeCluster.drillDeadline, deadline > now { decision.requeue(after: deadline - now) }
-        if let deadline = edgeCluster.volumeReport.nextDeadline(after: now) { decision.requeue(after: deadline - now) }
-        if let deadline = AwaitedSnapshot(scope)?.deadline, deadline > now { decision.requeue(after: deadline - now) }
+        var deadlines = [edgeCluster.drillDeadline, edgeCluster.volumeReport.nextDeadline(after: now)]
+        deadlines += [AwaitedSnapshot(scope)?.deadline] + UnschedulablePod.all(in: scope).map(\.deadline)
+        for case let deadline? in deadlines where deadline > now { decision.requeue(after: deadline - now) }
         status.unavailableHosts = scope.machines.filter {
             scope.availability(of: MachineView($0, in: scope), now: now).countsAgainstUpdate
         }.map(\.hostName).sorted()

@@ -66,12 +66,13 @@ public struct EdgeClusterSummary: Sendable {
     private var upToDateReason: ConditionReason? { cluster.condition(.upToDate)?.reason }
     private var awaitsApproval: Bool { upToDateReason == .pendingApproval }
 
-    /// Whether the health is Green, or Yellow only because of resource pressure. Pressure may last for months, and says
-    /// nothing about a change.
+    /// Whether the health is Green, or Yellow only because of resource pressure or of pods that wait for room. These
+    /// may last for months, and say nothing about a change.
     private var hasAcceptableHealth: Bool {
         let (level, findings) = (health.level, health.findings)
         if level == .green { return true }
-        return level == .yellow && !findings.isEmpty && findings.allSatisfy { $0.reason == .resourceThreshold }
+        return level == .yellow && !findings.isEmpty
+            && findings.allSatisfy { $0.reason == .resourceThreshold || $0.reason == .podUnschedulable }
     }
 
     /// Whether the site has reported since it received the current spec. Earlier counts refer to the hosts of the

@@ -155,6 +155,22 @@ import Testing
     }
 
     @Test(
+        "A pod that stays unschedulable is reported, unless a cordoned node may be the cause",
+        arguments: [(60, false, []), (1000, false, ["PodUnschedulable"]), (1000, true, ["NodeCordoned"])])
+    func reportsUnschedulablePod(seconds: Int, isCordoned: Bool, reasons: [String]) {
+        let health = level { world in
+            var pod = Pod(namespace: "web", name: "p")
+            let since = JSONValue.string((world.now + .seconds(-seconds)).rfc3339)
+            pod.json["status", "conditions"] = [
+                ["type": "PodScheduled", "status": "False", "reason": "Unschedulable", "lastTransitionTime": since]
+            ]
+            world.site.put(pod)
+            world.site.change(Node.self, "b") { $0.isUnschedulable = isCordoned }
+        }
+        #expect(health.reasons == reasons)
+    }
+
+    @Test(
         "A missing image is reported once for all its pods, with a remedy that depends on whether a layer lists it",
         arguments: [("web:1", "lists it, so check its name"), ("web:2", "add the image to pack.content.images")])
     func reportsMissingImage(image: String, remedy: String) throws {

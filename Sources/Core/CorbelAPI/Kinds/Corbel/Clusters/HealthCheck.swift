@@ -28,7 +28,8 @@ extension HealthStatus.Reason {
         switch self {
         case .siteUnreachable, .noHosts, .hostBooting, .hostLeaving, .hostUnreachable, .nodeMissing, .nodeNotReady:
             .nodeHeartbeat
-        case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError: .podStatus
+        case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError, .podUnschedulable:
+            .podStatus
         case .layerMissing, .layerNotReady, .profileDrift, .systemRolledBack: .profileDrift
         case .quorumLost, .datastoreMemberUnhealthy, .datastoreNearlyFull, .datastoreAlarm: .datastore
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: .datastore

@@ -171,6 +171,8 @@ public struct HealthStatus: NestedObject {
         case imagePullBackOff = "ImagePullBackOff"
         /// A container cannot be created.
         case createContainerError = "CreateContainerError"
+        /// A pod that belongs to no layer cannot be scheduled, although all nodes are available.
+        case podUnschedulable = "PodUnschedulable"
         /// A layer is not installed yet.
         case layerMissing = "LayerMissing"
         /// An object of a layer is not ready.
