@@ -30,12 +30,25 @@ public struct SampleCluster: Sendable {
         cluster.spec = [
             "profiles": .array(profiles.map { ["name": .string($0.profileName), "version": .string($0.version)] }),
             "pools": [["name": "control-plane", "role": "control-plane", "hosts": ["host-1"]]],
-            "network": ["controlPlaneEndpoint": ["host": "192.0.2.1"]],
         ]
+        self.init(completing: cluster, profiles: profiles)
+    }
+
+    /// Makes up what a hub or a technician would add: the namespace, UIDs, endpoint and required variables.
+    public init(completing given: EdgeCluster, profiles: [ClusterProfile]) {
+        let uid: JSONValue = "00000000-0000-0000-0000-000000000000"
+        let endpoint = ["spec", "network", "controlPlaneEndpoint", "host"]
+        var cluster = given
+        if cluster.namespace.isEmpty { cluster.namespace = "default" }
+        if cluster.json[path: endpoint] == nil { cluster.json[path: endpoint] = "192.0.2.1" }
+        cluster.json["metadata", "uid"] = uid
         self.cluster = cluster
         self.profiles = profiles.map { profile in
             var profile = profile
-            profile.variables = profile.variables.map { $0.needsSample ? $0.withSampleValue : $0 }
+            if profile.uid.isEmpty { profile.json["metadata", "uid"] = uid }
+            profile.variables = profile.variables.map {
+                $0.needsSample && given.variables[$0.name] == nil ? $0.withSampleValue : $0
+            }
             return profile
         }
     }

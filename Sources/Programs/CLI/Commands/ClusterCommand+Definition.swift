@@ -1,8 +1,11 @@
 import APIMachinery
 import ArgumentParser
+import Bundles
 import CorbelAPI
 import Planning
+import Profiles
 import Reports
+import Revisions
 
 extension ClusterCommand {
     /// For the agent, which reads no YAML.
@@ -57,5 +60,20 @@ extension CommandContext {
         let (given, served) = (object.json["apiVersion"]?.stringValue ?? "", kind.groupVersion.description)
         if given != served { errors.append(.notSupported("apiVersion", .string(given), supported: [served])) }
         return errors.map { "\(object.kind) \(object.name): \($0)" }
+    }
+}
+
+extension BundleContents {
+    /// Throws if a hub that has only this bundle would refuse the profiles, values or variables of a definition. What
+    /// a technician can choose at the site may be missing. Charts are not rendered.
+    func check(definition: JSONValue) throws {
+        let cluster = EdgeCluster.definition.applyDefaults(to: Unstructured(json: definition["cluster"] ?? [:]))
+        let secrets = (definition["secrets"]?.arrayValue ?? []).map { Secret(json: $0) }
+        let sample = SampleCluster(completing: EdgeCluster(cluster), profiles: profiles)
+        let input = ResolutionInput(cluster: sample.cluster, profiles: sample.profiles, packs: packs, secrets: secrets)
+        guard case .invalid(let problems) = ProfileResolver().resolve(input) else { return }
+        throw UserFacingError(
+            "the cluster \(cluster.name) does not fit the bundle", problems: problems.map(\.description),
+            hint: "correct the definition, or create a bundle with its profiles")
     }
 }

@@ -140,6 +140,7 @@ extension ImageCommand {
                 guard bundle.base == nil else {
                     throw UserFacingError("\(bundlePath) continues another bundle", hint: "create one without --since")
                 }
+                if let definition { try bundle.contents.check(definition: definition) }
                 try await bundle.verify(progress: context.steps)
             }
             let path = context.absolute(out)

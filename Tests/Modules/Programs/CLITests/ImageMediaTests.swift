@@ -1,3 +1,6 @@
+import Bundles
+import CorbelAPI
+import Reports
 import TestSupport
 import Testing
 
@@ -72,5 +75,48 @@ struct ImageMediaTests {
         #expect((result.code == 0) == problem.isEmpty, "\(result.progress)")
         #expect(problem.isEmpty || result.progress.contains(problem), "\(result.progress)")
         #expect(!result.progress.contains("4711"))
+    }
+
+    @Test(
+        "A definition must fit the profiles of its bundle",
+        arguments: [
+            ("2.0.0", ["lanes": 2], "2.0.0"), ("1.0.0", ["lanes": "two"], "number"),
+            ("1.0.0", ["lanes": 2, "lane": 2], "they declare lanes"), ("1.0.0", [:], ""), ("1.0.0", ["lanes": 2], ""),
+        ] as [(JSONValue, JSONValue, String)])
+    func checksDefinitionAgainstBundle(version: JSONValue, variables: JSONValue, problem: String) throws {
+        let layers: [JSONValue] = ["os", "k8s", "cni"].map { (type: String) in
+            [
+                "name": .string(type), "type": .string(type),
+                "pack": ["name": .string("edge-\(type)"), "version": "1.33.4"],
+            ]
+        }
+        var profile = ClusterProfile(namespace: "", name: "shop")
+        profile.spec = [
+            "type": "infra", "version": "1.0.0", "layers": .array(layers),
+            "variables": [["name": "lanes", "format": "number", "required": true]],
+        ]
+        var cluster = EdgeCluster(namespace: "", name: "shop")
+        cluster.spec = ["profiles": [["name": "shop", "version": version]], "variables": variables]
+        let packs = ["os", "k8s", "cni"].map { type in
+            var pack = Pack(namespace: "", name: "edge-\(type)-1.33.4")
+            let values = """
+                cluster: '{{ .corbel.system.cluster.uid }} {{ .corbel.system.cluster.kubevip }}'
+                options: {system.uri: 'corbel/os:1@sha256:\(String(repeating: "a", count: 64))'}
+                """
+            pack.spec = [
+                "name": .string("edge-\(type)"), "version": "1.33.4", "layer": .string(type),
+            ]
+            if type == "os" { pack.values = values }
+            return pack
+        }
+        var message = ""
+        do {
+            try BundleContents(packs: packs, profiles: [profile], platforms: []).check(definition: [
+                "cluster": cluster.json
+            ])
+        } catch let error as UserFacingError {
+            message = error.message
+        }
+        #expect(problem.isEmpty ? message.isEmpty : message.contains(problem), "\(message)")
     }
 }
