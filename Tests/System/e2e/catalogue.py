@@ -18,10 +18,7 @@ SCENARIOS = {
 ONLY_KUBEADM = {
     "bad-settings",
     "catch-up",
-    "certificate-renewal",
-    "cis",
     "convergence",
-    "damaged-files",
     "etcd-full",
     "forecasts",
     "kubernetes-conformance",
@@ -37,6 +34,7 @@ ONLY_KUBEADM = {
     "repair",
     "restore",
     "rotate-ca",
+    "single-host",
     "site-operations",
     "site-properties",
     "snapshots",

@@ -1,4 +1,4 @@
-"""A default cluster meets the CIS Kubernetes Benchmark 1.11, apart from the documented exceptions."""
+"""The checks of the CIS Kubernetes Benchmark 1.11."""
 
 import base64
 import json
@@ -8,10 +8,9 @@ from corbel_dev.lab.api import field
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.shell import PROJECT
 
-from .. import etcd, processes
-from ..scenario import Scenario
+from . import etcd, processes
+from .scenario import Scenario
 
-IS_SMALL = True
 # The number of controls in each section. Section 5 is about workloads.
 SECTIONS = {"1.1": 21, "1.2": 30, "1.3": 7, "1.4": 2, "2": 7, "3.1": 3, "3.2": 2, "4.1": 10, "4.2": 15, "4.3": 1}
 PKI = "/etc/kubernetes/pki"
@@ -78,8 +77,8 @@ KUBELET = {
 PASSWORD = "not-for-etcd"
 
 
-def run(test: Scenario):
-    [host] = test.provision(1)
+def check(test: Scenario, host: Host):
+    """Checks that a control-plane host meets the benchmark, apart from the documented exceptions."""
     results = [*files(host), *flags(host), *kubelet(test, host), *secrets(test, host), proxy(host)]
     for controls, holds, seen in results:
         test.check(f"CIS {controls}", holds, seen)

@@ -1,4 +1,4 @@
-"""Certificates are renewed on request, while etcd and all workloads keep running, and after they have expired."""
+"""A default cluster meets the CIS benchmark, renews its certificates, and repairs damaged files by itself."""
 
 import json
 import ssl
@@ -7,12 +7,12 @@ from contextlib import suppress
 
 from corbel_dev.lab.api import field
 from corbel_dev.lab.host import Host
-from corbel_dev.lab.lab import CLUSTER
+from corbel_dev.lab.lab import CLUSTER, control_plane
 from corbel_dev.lab.network import API_PORT
 from corbel_dev.lab.shell import LabError
 from corbel_dev.lab.shell import run as run_here
 
-from .. import checks, etcd, processes
+from .. import checks, cis, etcd, processes
 from ..scenario import Scenario
 from .provision import check_cluster
 
@@ -40,16 +40,28 @@ CERTIFICATES = [
     "/var/lib/kubelet/pki/kubelet-client-current.pem",
 ]
 DAY = 86400
+SERVER = "192.0.2.53"
 
 
 def run(test: Scenario):
-    hosts = [host] = test.provision(1)
+    hosts = [host] = test.start_hosts(1)
+    test.create_cluster([control_plane(hosts)], site={"nameservers": [SERVER]})
+    cis.check(test, host)
+    renew_on_request(test, host)
+    test.expect_green()
+    renew_expired(test, host)
+    test.expect_green()
+    etcd.expect_members(test, hosts)
+    check_cluster(test, hosts)
+    repair_files(test, host)
 
+
+def renew_on_request(test: Scenario, host: Host):
     def expiry() -> str:
         return field(test.lab.cluster(), "status", "certificates", "expires", default="")
 
     test.expect("the hub knows when the first certificate expires", lambda: (bool(expiry()), expiry()))
-    expired, before = expiry(), processes.Snapshot(hosts)
+    expired, before = expiry(), processes.Snapshot([host])
     served = ssl.get_server_certificate((host.address, API_PORT), timeout=10)
 
     request = {"spec": {"certificates": {"renewAfter": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}}}
@@ -72,11 +84,6 @@ def run(test: Scenario):
     test.expect("the hub reports a new expiry", lambda: (expiry() != expired, expiry()))
     failures = checks.waits(test.lab.cluster(), "CertificateRenewalFailed")
     test.check("the cluster reports no failed renewal", not failures, failures or "")
-    test.expect_green()
-    renew_expired(test, host)
-    test.expect_green()
-    etcd.expect_members(test, hosts)
-    check_cluster(test, hosts)
 
 
 def renew_expired(test: Scenario, host: Host):
@@ -113,3 +120,32 @@ def valid(host: Host, seconds: int) -> list[str]:
             run_here("openssl", "x509", "-noout", "-checkend", seconds, input=host.run("cat", file))
             found.append(file)
     return found
+
+
+def repair_files(test: Scenario, host: Host):
+    test.say("the Kubernetes image and the site properties are damaged")
+    store = "/var/lib/corbel/kubernetes"
+    [digest] = host.run("ls", store).split()
+    cached = host.run("find", "/var/lib/corbel/content", "-type", "f", "-samefile", f"{store}/{digest}").split()
+    # kubelet still runs from the image, so its files are replaced instead of overwritten.
+    for file in map(host.path, [f"{store}/{digest}", *cached, "/var/lib/corbel/site-properties.json"]):
+        file.unlink()
+        file.write_bytes(bytes(4096))
+    host.cut_power()
+    host.power_on()
+    checks.expect_rejoined(test, [host])
+    test.check("the host has its image again", host.run("sha256sum", f"{store}/{digest}").startswith(digest))
+    servers = host.run("resolvectl", "dns")
+    test.check("it has kept its DNS server", SERVER in servers, servers)
+
+    test.say("certificates, CAs, keys and a kubeconfig are empty after a power cut")
+    names = ["pki/apiserver.crt", "pki/etcd/server.key", "scheduler.conf"]
+    names += ["pki/ca.crt", "pki/etcd/ca.key", "pki/sa.key"]
+    copy = host.path("/etc/kubernetes/pki/sa.key.last-good")
+    test.expect("the host has a copy of its keys", lambda: (copy.exists(), ""))
+    host.run("truncate", "--size=0", *[f"/etc/kubernetes/{name}" for name in names])
+    host.cut_power()
+    host.power_on()
+    checks.expect_rejoined(test, [host])
+    test.expect_green()
+    checks.expect_web(test, [host])
