@@ -1,4 +1,4 @@
-"""Under traffic, a hub of the previous release is upgraded, and then its agents. Broken agents are rolled back."""
+"""Under traffic, a hub of the previous release is upgraded and rolled back, and then its agents are upgraded too."""
 
 import json
 import os
@@ -42,6 +42,10 @@ def run(test: Scenario):
     before = processes.Snapshot(members)
     release = execute(systems.agent(), "version", "-o", "json").strip()
     with test.under_traffic():
+        backup = lab.directory / "before-upgrade.tar.age"
+        lab.hub.corbel("backup", "create", "--data-dir", lab.hub.data, "--to", backup)
+        upgrade_hub(test, hosts)
+        roll_back_hub(test, hosts, backup)
         upgrade_hub(test, hosts)
         refuse_unsigned_agent(test, members)
         for version, action, reason in [
@@ -86,13 +90,30 @@ def upgrade_hub(test: Scenario, hosts: list[Host]):
     hub.start()
     after = hub.api.get("/version/corbel")["version"]
     test.check("the hub states another version", before != after, f"{before}, then {after}")
+    expect_hub(test, hosts, "new")
+    test.check("it advises to pin the container images", "pinImages" in hub.corbel("cluster", "check", CLUSTER))
+
+
+def roll_back_hub(test: Scenario, hosts: list[Host], backup: Path):
+    """Follows docs/how-to/upgrade-the-hub.md."""
+    hub = test.lab.hub
+    hub.stop()
+    hub.program = PREVIOUS / "corbel"
+    key = hub.data.rename(hub.data.with_suffix(".newer")) / "pki/recovery.key"
+    hub.corbel("backup", "restore", "--from", backup, "--data-dir", hub.data, "--recovery-key", key)
+    hub.start()
+    expect_hub(test, hosts, "old")
+
+
+def expect_hub(test: Scenario, hosts: list[Host], age: str):
+    hub = test.lab.hub
     for host in hosts:
-        test.expect(f"the new hub reaches {host.name}", lambda: (bool(hub.corbel("host", "logs", host.name)), ""))
+        test.expect(f"the {age} hub reaches {host.name}", lambda: (bool(hub.corbel("host", "logs", host.name)), ""))
     test.expect(
         "the cluster passes its check", lambda: ("Result: passed" in hub.corbel("cluster", "check", CLUSTER), "")
     )
-    test.check("the new hub proposes no update by itself", not test.lab.updates())
-    test.check("it advises to pin the container images", "pinImages" in hub.corbel("cluster", "check", CLUSTER))
+    test.expect_green(checks.names(hosts[:3]))
+    test.check(f"the {age} hub proposes no update by itself", not test.lab.updates())
 
 
 def refuse_unsigned_agent(test: Scenario, hosts: list[Host]):
