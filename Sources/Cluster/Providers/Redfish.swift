@@ -24,7 +24,7 @@ public struct Redfish: Sendable {
     ///   - credentials: The Secret that `bmc` names; `nil` if it does not exist.
     ///   - makeClient: Returns a client that connects directly, since the BMC is at the site.
     public init(
-        _ bmc: ManagementController, credentials: Secret?, time: any TimeSource,
+        _ bmc: BMC, credentials: Secret?, time: any TimeSource,
         makeClient: (ClientIdentity) throws -> any HTTPClient
     ) throws {
         let entries = (credentials?.encodedData ?? [:]).compactMapValues(Base64.decode)

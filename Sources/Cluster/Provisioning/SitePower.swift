@@ -11,7 +11,7 @@ public import ResourceClient
 public struct SitePower: Component {
     public let name = "power"
     public let interval: Duration? = .seconds(10)
-    /// A management controller locks an account after a few wrong passwords.
+    /// A BMC locks an account after a few wrong passwords.
     private static let retryDelay = Duration.seconds(60)
     private static let author = "power"
 

@@ -9,12 +9,12 @@ public import Storage
 /// The first component of a repository is its project, and all repositories of a project share their blobs. A process
 /// creates one registry for a storage; copies of it share their state.
 public struct Registry: ContentStore {
-    let storage: any FileStorage
+    let storage: any ObjectStorage
     let time: any TimeSource
     let random: any RandomSource
     let uploads = Uploads()
 
-    public init(storage: any FileStorage, time: any TimeSource, random: any RandomSource) {
+    public init(storage: any ObjectStorage, time: any TimeSource, random: any RandomSource) {
         self.storage = storage
         self.time = time
         self.random = random

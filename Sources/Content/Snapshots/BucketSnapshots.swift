@@ -6,7 +6,7 @@ import Storage
 
 /// The archives in S3-compatible storage, each at `PREFIX/PROJECT/SNAPSHOT/DIGEST.tar.gz.age`.
 public struct BucketSnapshots: Sendable {
-    private let storage: any FileStorage
+    private let storage: any ObjectStorage
 
     /// - Parameters:
     ///   - secret: The Secret that the bucket names.

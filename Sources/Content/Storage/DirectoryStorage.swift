@@ -4,7 +4,7 @@ public import Effects
 import Synchronization
 
 /// Storage in a local directory. An upload is a file that is flushed and then renamed.
-public struct DirectoryStorage: FileStorage {
+public struct DirectoryStorage: ObjectStorage {
     private static let chunkSize = 256 << 10
     /// The bytes that uploads leave free for the store and the logs; on a small disk, a twentieth of it.
     private static let reservedBytes: Int64 = 256 << 20

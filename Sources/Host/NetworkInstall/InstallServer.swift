@@ -10,7 +10,7 @@ import Synchronization
 /// Serves installers to the machines of one ``InstallOrder``, on a host of their site or on the user's own machine.
 /// See `docs/decisions/network-install.md`.
 public struct InstallServer: Sendable {
-    /// The port of HTTP. Neither iPXE nor a management controller trusts the hub's CA.
+    /// The port of HTTP. Neither iPXE nor a BMC trusts the hub's CA.
     static let port = 7448
     /// Two servers in one process would need the same ports and directory.
     private static let isRunning = Atomic(false)

@@ -152,7 +152,7 @@ extension FuzzTarget {
         "200\n\n" + #"{"Members":[{"@odata.id":"/a"}],"PowerState":"Off","VirtualMedia":{"@odata.id":"/b"},"#
             + #""MediaTypes":["CD"],"Inserted":true,"error":{"message":"a"}}"#
     ) { server in
-        let bmc = ManagementController(json: ["address": .string(url)])
+        let bmc = BMC(json: ["address": .string(url)])
         let login = Secret(json: ["data": ["username": "YQ==", "password": "Yg=="]])
         let client = try Redfish(bmc, credentials: login, time: server) { _ in server }
         try? await client.ejectImage()

@@ -1,4 +1,4 @@
-"""Management controllers: the Redfish emulator of sushy-tools, whose notifications switch the machines of a test."""
+"""BMCs: the Redfish emulator of sushy-tools, whose notifications switch the machines of a test."""
 
 import json
 import secrets

@@ -7,9 +7,9 @@ public import CorbelAPI
 ///
 ///     phase            ends when                                  by
 ///     none             the node has been unreachable for a while  this reconciler, for one host at a time
-///     PoweringOff      the management controller reports Off      a ``PowerOrder``, or a person
+///     PoweringOff      the BMC reports Off      a ``PowerOrder``, or a person
 ///     Evacuating       the tainted node has no pods and volumes   this reconciler
-///     PoweringOn       the management controller reports On       a ``PowerOrder``; not after a person's confirmation
+///     PoweringOn       the BMC reports On       a ``PowerOrder``; not after a person's confirmation
 ///     AwaitingReturn   the kubelet reports again                  this reconciler, which then removes the taint
 public struct FencingReconciler: Reconciler {
     /// The annotation of a Node with which a person confirms that its host is off, by the value `true`.

@@ -1,10 +1,10 @@
 import ControlLoop
 public import CorbelAPI
 
-/// A power state that the site's leader has to bring about through a host's management controller.
+/// A power state that the site's leader has to bring about through a host's BMC.
 public struct PowerOrder: Sendable, Hashable {
     public let host: String
-    public let bmc: ManagementController
+    public let bmc: BMC
     public let isOn: Bool
 
     /// Returns the orders for the fences, and for the hosts that should join and whose agents have not responded.
@@ -28,7 +28,7 @@ public struct PowerOrder: Sendable, Hashable {
         }
     }
 
-    /// Returns the cluster after the management controller has reported the ordered state.
+    /// Returns the cluster after the BMC has reported the ordered state.
     public func completed(in cluster: EdgeCluster) -> EdgeCluster {
         var next = cluster
         next.fences = cluster.fences.map { fence in

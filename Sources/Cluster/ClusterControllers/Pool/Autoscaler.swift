@@ -186,7 +186,7 @@ public struct Autoscaler: Sendable {
 
 extension Pod {
     /// Whether the scheduler has found no node for the pod, not even by preemption.
-    fileprivate var needsNode: Bool {
+    var needsNode: Bool {
         guard nodeName == nil, !isDeleting, !isFromDaemonSet, status["nominatedNodeName"] == nil else { return false }
         return condition(ConditionType("PodScheduled"))?.reason.rawValue == "Unschedulable"
     }

@@ -1,7 +1,7 @@
 public import CorbelAPI
 import Revisions
 
-/// What a host is to ask of a neighbour's management controller. It has the password, so it is never stored.
+/// What a host is to ask of a neighbour's BMC. It has the password, so it is never stored.
 public struct PowerRequest: Sendable {
     public enum Action: String, Sendable, CaseIterable {
         case status, on, shutdown, off, cycle
@@ -15,7 +15,7 @@ public struct PowerRequest: Sendable {
     public let image: String?
     /// Whether the power is taken from a member that the site has not drained. Only the hub reads it.
     public let isForced: Bool
-    public var bmc = ManagementController()
+    public var bmc = BMC()
     public var credentials: Secret?
 
     /// Reads `action`, and optionally `force`, `image`, `bmc` and `credentials`.
@@ -29,7 +29,7 @@ public struct PowerRequest: Sendable {
         self.action = action
         image = json["image"]?.stringValue
         isForced = json["force"] == "true"
-        bmc = ManagementController(json: json["bmc"] ?? [:])
+        bmc = BMC(json: json["bmc"] ?? [:])
         credentials = json["credentials"].map { Secret(json: ["data": $0]) }
     }
 

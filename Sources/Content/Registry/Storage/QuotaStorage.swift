@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// A tenant's size is measured every few seconds and counted in between. Hubs that share a bucket can therefore exceed
 /// a quota by what they receive in that time.
-public final class QuotaStorage: FileStorage {
+public final class QuotaStorage: ObjectStorage {
     private struct Account {
         var bytes: Int64 = 0
         /// The uptime until which `bytes` counts as current.
@@ -19,7 +19,7 @@ public final class QuotaStorage: FileStorage {
     /// What even an empty file takes of a disk, in bytes.
     private static let blockSize: Int64 = 4096
 
-    private let base: any FileStorage
+    private let base: any ObjectStorage
     private let time: any TimeSource
     private let tenant: @Sendable (TenantName) async throws -> Tenant?
     private let projects: @Sendable () async throws -> [String]

@@ -6,7 +6,7 @@ import Synchronization
 /// Storage in an S3-compatible bucket, which several hubs can share.
 ///
 /// An upload is a directory of numbered parts, so that any hub can continue it. The server joins them into the blob.
-public struct S3Storage: FileStorage {
+public struct S3Storage: ObjectStorage {
     /// The size of all parts but the last. An object can be joined from 10,000 parts.
     private static let partSize = 8 << 20
     private static let partLimit = 10_000

@@ -51,7 +51,7 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case autoscalingLimited = "AutoscalingLimited"
     /// An unreachable host is being fenced, or may not be fenced yet.
     case fencing = "Fencing"
-    /// A host's management controller has not switched its power.
+    /// A host's BMC has not switched its power.
     case powerFailed = "PowerFailed"
 
     // MARK: Joining

@@ -67,7 +67,7 @@ enum Causes {
         case .clockSkew, .clockUnverified: return ofHost("/logs?unit=corbel-chronyd")
         case .hardwareFault: return ofHost("/hardware")
         case .systemRolledBack, .nodeCordoned, .hostInMaintenance: return ofHost("")
-        case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError:
+        case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError, .podUnschedulable:
             return subject.flatMap { ConsolePath.workload($0, of: cluster) } ?? tab("workloads")
         case .layerMissing, .layerNotReady, .profileDrift:
             if let path = subject.flatMap({ ConsolePath.workload($0, of: cluster) }) { return path }

@@ -16,7 +16,7 @@ struct SecretReferenceAdmission: AdmissionPlugin {
         } else {
             let (cluster, old) = (EdgeCluster(request.object), request.old.map { EdgeCluster($0) })
             names = Self.newSecrets(of: cluster, since: old)
-            // The control plane gets the credentials of its hosts' management controllers.
+            // The control plane gets the credentials of its hosts' BMCs.
             let known = Set((old?.pools ?? []).flatMap { $0.hosts + $0.spares })
             for name in cluster.pools.flatMap({ $0.hosts + $0.spares }) where !known.contains(name) {
                 let host = try await client.find(EdgeHost.self, namespace: cluster.namespace, name: name)

@@ -17,7 +17,7 @@ public struct BackupStorage: Sendable {
 
     /// The path or the URL, with a final slash.
     let root: String
-    private let storage: any FileStorage
+    private let storage: any ObjectStorage
     /// Lists the files that may be backups. Other things may share the directory or the bucket.
     private let candidates: @Sendable () async throws -> [StoredFile]
 

@@ -142,7 +142,7 @@ extension BackupWriter.Part {
 
     /// The files below a directory of a registry's bucket, named as in a data directory.
     static func tree(
-        _ name: String, in bucket: any FileStorage, where isIncluded: @escaping @Sendable (String) -> Bool
+        _ name: String, in bucket: any ObjectStorage, where isIncluded: @escaping @Sendable (String) -> Bool
     ) -> Self {
         .group {
             batches(of: try await bucket.files(below: name)) { file in

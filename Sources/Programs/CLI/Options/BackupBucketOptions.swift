@@ -50,7 +50,7 @@ struct BackupBucketOptions: ParsableArguments {
         }
         let names = try await storage(at: place, in: context).names().suffix(5).reversed()
         throw UserFacingError(
-            "\(place) is not a backup",
+            names.isEmpty ? "there is no backup at \(place)" : "\(place) is a directory of backups",
             hint: names.isEmpty
                 ? "name a file that `corbel backup` has written"
                 : "name one of its files: \(names.joined(separator: ", "))")

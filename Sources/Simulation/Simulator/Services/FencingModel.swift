@@ -41,7 +41,7 @@ struct FencingModel: ServiceModel {
         isEnabled = run.rng.bool(probability: 0.9)
         var cluster = EdgeCluster(namespace: "default", name: Self.cluster)
         (cluster.owner, cluster.fencing.isEnabled) = (.site, isEnabled)
-        for host in hosts { cluster.bmcs[host.name] = ManagementController { $0.address = "https://\(host.name)" } }
+        for host in hosts { cluster.bmcs[host.name] = BMC { $0.address = "https://\(host.name)" } }
         store.insert(Unstructured(cluster))
         store.insert(Unstructured(Cluster(namespace: "default", name: Self.cluster)))
         for host in hosts {

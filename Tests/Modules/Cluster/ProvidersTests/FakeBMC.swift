@@ -36,7 +36,7 @@ final class FakeBMC: HTTPClient, TimeSource {
     func client() throws -> Redfish {
         let path = state["/redfish/v1/Systems"]?["Members"]?.arrayValue?.count == 1 ? "" : state.system
         let login = Secret(json: ["data": ["username": "YQ==", "password": "Yg=="]])
-        let bmc = ManagementController(json: ["address": .string("https://bmc.example" + path)])
+        let bmc = BMC(json: ["address": .string("https://bmc.example" + path)])
         return try Redfish(bmc, credentials: login, time: self) { _ in self }
     }
 

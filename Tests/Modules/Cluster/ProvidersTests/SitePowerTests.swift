@@ -17,7 +17,7 @@ struct SitePowerTests {
             cluster.withLock { cluster in
                 cluster.fences = [Fence(json: ["host": "till", "machineUID": "1", "phase": "PoweringOn"])]
                 let bmc: JSONValue = ["address": "https://bmc.example", "credentialsFrom": ["name": "login"]]
-                cluster.bmcs = ["till": ManagementController(json: bmc)]
+                cluster.bmcs = ["till": BMC(json: bmc)]
             }
         }
 

@@ -203,7 +203,7 @@ struct PreflightTests {
         #expect((Preflight.missingNodeAddress(of: host) != nil) == isMissing)
     }
 
-    @Test("With fencing, a host without a management controller of its own gets a warning")
+    @Test("With fencing, a host without a BMC of its own gets a warning")
     func reportsUnavailableFencing() {
         var site = Site()
         site.cluster.spec["fencing"] = ["enabled": true]

@@ -37,8 +37,8 @@ struct SecretReferenceAdmissionTests {
         }
     }
 
-    @Test("Only a user who may read the password of a management controller chooses where it is sent")
-    func managementController() async throws {
+    @Test("Only a user who may read the password of a BMC chooses where it is sent")
+    func bmcPassword() async throws {
         let store = MemoryStore()
         let owner = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         var host = EdgeHost(namespace: "default", name: "till")

@@ -10,9 +10,9 @@ struct LocalFailureTests {
         arguments: [
             (["token", "--data-dir", "none"], "no hub has served from this directory"),
             (["audit", "verify", "--data-dir", "none"], "no hub has served from this directory"),
-            (["backup", "verify", "none"], "is not a backup"),
+            (["backup", "verify", "none"], "there is no backup at"),
             (["backup", "--data-dir", "none", "--to", "new"], "no hub has served from it"),
-            (["backup", "restore", "--from", "none", "--data-dir", "new"], "is not a backup"),
+            (["backup", "restore", "--from", "none", "--data-dir", "new"], "there is no backup at"),
         ])
     func fileErrorsHaveNoServerHints(words: [String], expected: String) async throws {
         try await ScratchDirectory.with { directory in

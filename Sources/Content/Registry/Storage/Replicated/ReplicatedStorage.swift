@@ -10,7 +10,7 @@ import Synchronization
 /// blobs. Each server has the blobs in a directory, and a blob is listed only once a second server has it too.
 ///
 /// An upload can be continued only at the server that has started it.
-public final class ReplicatedStorage: FileStorage {
+public final class ReplicatedStorage: ObjectStorage {
     /// How long a new copy may wait for the second one, after which its blob is listed.
     private static let listingDelay = Duration.seconds(900)
 

@@ -190,7 +190,7 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let outdatedAgents = Field<[String]?>(
             "status.outdatedAgents", "The claimed hosts whose agents lack the capability ReservedNamespace.",
             .hostNames, .hubToSite)
-        public let bmcs = Field<[String: ManagementController]>(
+        public let bmcs = Field<[String: BMC]>(
             "status.bmcs", "`spec.bmc` of the claimed hosts, by their names.", .omitEmpty, .hubToSite)
         public let resetCompleted = Field<[String]>(
             "status.resetCompleted", "The hosts in `pendingReset` that have been reset.", .hostNames, .hubToSite)

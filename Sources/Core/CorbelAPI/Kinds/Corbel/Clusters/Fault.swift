@@ -5,7 +5,8 @@ public struct Fault: Sendable, Hashable {
         .hostUnreachable, .hostBooting, .hostLeaving, .nodeMissing, .nodeNotReady, .datastoreMemberUnhealthy,
     ]
     private static let ofWorkload: [HealthStatus.Reason?] = [
-        .imagePullBackOff, .createContainerError, .crashLoopBackOff, .systemPodNotReady, .layerNotReady,
+        .imagePullBackOff, .createContainerError, .crashLoopBackOff, .podUnschedulable, .systemPodNotReady,
+        .layerNotReady,
     ]
 
     /// The workload, the host or the other object that has the fault; `nil` for the cluster as a whole.

@@ -31,7 +31,7 @@ public struct EdgeHost: TypedResource, JSONView {
         public let isRevoked = Field<Bool>(
             "spec.revoked", "Whether the host's certificates are refused.", default: false,
             .immediate(because: "it only gives or removes access"))
-        public let bmc = Field<ManagementController?>(
+        public let bmc = Field<BMC?>(
             "spec.bmc", "The BMC, through which a neighbour switches the host on and off.",
             .immediate(
                 "address credentialsFrom.name disableCertificateVerification",

@@ -1,5 +1,5 @@
 /// The baseboard management controller (BMC) of a server, which switches its power: `EdgeHost.spec.bmc`.
-public struct ManagementController: NestedObject {
+public struct BMC: NestedObject {
     public final class Fields: Sendable {
         public let address = Field<String>(
             "address",

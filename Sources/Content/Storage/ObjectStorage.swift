@@ -5,7 +5,7 @@ public import CorbelAPI
 ///
 /// A file is absent or complete, even after a crash. Failures are `StatusError`s; `requestEntityTooLarge` means that
 /// the storage is full.
-public protocol FileStorage: Sendable {
+public protocol ObjectStorage: Sendable {
     /// Whether other processes write to the storage too.
     var isShared: Bool { get }
 
@@ -40,7 +40,7 @@ public protocol FileStorage: Sendable {
     func removeUpload(_ key: String) async throws
 }
 
-/// A file in a ``FileStorage``.
+/// A file in an ``ObjectStorage``.
 public struct StoredFile: Sendable, Hashable {
     public var key: String
     /// The size in bytes.
@@ -58,7 +58,7 @@ public struct StoredFile: Sendable, Hashable {
     }
 }
 
-extension FileStorage {
+extension ObjectStorage {
     /// Returns the content of a small file; `nil` if there is none.
     public func bytes(_ key: String) async throws -> [UInt8]? {
         do {
