@@ -26,7 +26,7 @@ struct Init: TerminalCommand {
             The command also creates the key that signs your own images, in ~/.config/corbel/signing.key. After an \
             interruption, run the command again: it skips what is done.
               corbel init --hub-name hub.example.com
-              corbel init --from corbel-starter-0.1.0.tar
+              corbel init --from corbel-starter-0.2.0.tar
             """)
 
     private static let defaults = "/etc/default/corbel"
