@@ -108,3 +108,11 @@ public struct HubMembership: Sendable {
         members.first { $0.name.isEmpty ? $0.address == desired[host] : $0.name == host }
     }
 }
+
+extension HubPlacement {
+    /// Adjusts a response to the change that etcd has made for it. A promoted host that waited for the next response
+    /// would never start its hub if the other hubs failed first.
+    public mutating func confirm(_ change: HubMembership.Change) {
+        if case .promote = change { role = .voter }
+    }
+}

@@ -49,7 +49,9 @@ struct PlacementHandler: RequestHandler {
         if missing != 0 {
             placement.wait = "\(replica.host) has yet to copy \(missing?.description ?? "the") blobs of the other hubs"
         }
-        if let change, let refusal = try await attempt(change) { placement.wait = refusal }
+        if let change {
+            if let refusal = try await attempt(change) { placement.wait = refusal } else { placement.confirm(change) }
+        }
         if placement.initialCluster != nil {
             placement.storeCA = try await text(of: replica.environment.configuration.etcd?.caFile)
             placement.storeCAKey = try await text(of: replica.environment.configuration.storeCAKeyFile)

@@ -82,9 +82,9 @@ struct HubMembersModel: ServiceModel {
             (object.address, object.consumerCluster) = (host.address, cluster.name)
             return object
         }
-        let (response, change) = HubMembership(own: hub.name, members: members, hosts: registered, clusters: [cluster])
+        var (response, change) = HubMembership(own: hub.name, members: members, hosts: registered, clusters: [cluster])
             .decide(for: host.name, hasData: host.data != nil, hasAllBlobs: run.rng.bool(probability: 0.8))
-        if let change { perform(change, &run) }
+        if let change, perform(change, &run) { response.confirm(change) }
         hosts[index].placement = host.placement.following(response)
         switch hosts[index].placement.role {
         case .client, .candidate: hosts[index].data = nil
@@ -95,8 +95,8 @@ struct HubMembersModel: ServiceModel {
         }
     }
 
-    /// Changes the members, unless etcd would refuse it.
-    private mutating func perform(_ change: HubMembership.Change, _ run: inout ServiceRun) {
+    /// Changes the members, and returns `false` if etcd would refuse it.
+    private mutating func perform(_ change: HubMembership.Change, _ run: inout ServiceRun) -> Bool {
         var next = members
         switch change {
         case .addLearner(let address):
@@ -105,9 +105,10 @@ struct HubMembersModel: ServiceModel {
         case .promote(let id): for index in next.indices where next[index].id == id { next[index].isLearner = false }
         case .remove(let id): next.removeAll { $0.id == id }
         }
-        guard hasQuorum(next, at: run.now) else { return }
+        guard hasQuorum(next, at: run.now) else { return false }
         run.log("the hub's etcd: \(change)")
         members = next
+        return true
     }
 
     private func host(of member: HubMembership.Member) -> Host? { hosts.first { $0.data == member.id } }

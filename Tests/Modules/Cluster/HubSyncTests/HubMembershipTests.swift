@@ -64,6 +64,9 @@ struct HubMembershipTests {
         let joins = row.role == .learner && !row.hasData
         let expected: String? = joins ? "1=https://192.0.2.1:7450,2=https://192.0.2.2:7450" : nil
         #expect(placement.initialCluster == expected)
+        var confirmed = placement
+        if let change { confirmed.confirm(change) }
+        #expect(confirmed.role == (change == .promote(id: "2") ? .voter : row.role))
     }
 
     /// The saved role, the hub's, and the result.
