@@ -62,7 +62,6 @@ FLAGS = {
         "2.4 2.5 2.6": "peer-cert-file=.+ peer-key-file=.+ peer-client-cert-auth=true peer-auto-tls=",
         "2.7": f"trusted-ca-file={PKI}/etcd/ca.crt",
     },
-    "kubelet": {"4.2.7": "hostname-override="},
 }
 # The same for the configuration that kubelet runs with.
 KUBELET = {
