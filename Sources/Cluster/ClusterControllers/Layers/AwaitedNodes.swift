@@ -32,9 +32,10 @@ struct AwaitedNodes {
         guard wanted > 1, ready < wanted else { return nil }
     }
 
-    /// Whether the node is ready, and has lost the taints with which it registered.
+    /// Whether the node is ready, and has lost the taints that every node has at first.
     static func hasStarted(_ node: Node) -> Bool {
-        node.isReady && !node.taints.contains { [Taint.notReady, WellKnown.uninitializedNode].contains($0.key) }
+        let first = [Taint.notReady, Taint.networkUnavailable, WellKnown.uninitializedNode]
+        return node.isReady && !node.taints.contains { first.contains($0.key) }
     }
 
     func wait(ofLayer name: String) -> Wait {

@@ -11,6 +11,8 @@ public struct Taint: Sendable, Hashable {
     /// The keys for nodes that are not ready, and for unreachable ones.
     public static let notReady = "node.kubernetes.io/not-ready"
     public static let unreachable = "node.kubernetes.io/unreachable"
+    /// The key of the taint of a node whose pod network does not work.
+    public static let networkUnavailable = "node.kubernetes.io/network-unavailable"
     /// The key for cordoned nodes.
     public static let unschedulable = "node.kubernetes.io/unschedulable"
 

@@ -72,4 +72,21 @@ struct SpreadTests {
         world.run { $0.site.snapshot[Self.web] != nil }
         #expect(world.site.snapshot[Self.web] != nil && (world.now < Timestamp(seconds: 600)) == joins)
     }
+
+    @Test("A Ready node does not count while its pod network starts")
+    func waitsForPodNetwork() {
+        var world = TestWorld(controlPlane: ["a", "b", "c"])
+        world.now = Timestamp(seconds: 0)
+        world.powerOff("c")
+        world.run { $0.site.get(Node.self, "b")?.isReady == true }
+        let taint: JSONValue = ["key": "node.kubernetes.io/network-unavailable", "effect": "NoSchedule"]
+        world.site.change(Node.self, "b") { $0.spec["taints"] = [taint] }
+        world.powerOn("c")
+        world.run { $0.site.get(Node.self, "c")?.isReady == true }
+        world.run(rounds: 3)
+        #expect(world.site.snapshot[Self.web] == nil)
+        world.site.change(Node.self, "b") { $0.taints = [] }
+        world.run(rounds: 3)
+        #expect(world.site.snapshot[Self.web] != nil)
+    }
 }
