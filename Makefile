@@ -207,13 +207,13 @@ fuzz-short: install-test debug-corbel
 directory-%:
 	@[ -d '$($*)' ] || { echo 'error: name a directory with $*=DIR; see docs/development/conformance.md' >&2; exit 1; }
 
-corpus: directory-PACKS install-corpus debug-corbel ## compares the Palette packs in PACKS=DIR with helm install
+corpus: directory-PACKS install-test debug-corbel ## compares the Palette packs in PACKS=DIR with helm install
 	$(PYTEST) --capture=no Tests/System/corpus/test_packs.py
 
-stack: directory-PACKS install-corpus debug-corbel ## the same for examples/, with their charts in PACKS=DIR
+stack: directory-PACKS install-test debug-corbel ## the same for examples/, with their charts in PACKS=DIR
 	$(PYTEST) --capture=no Tests/System/corpus/test_stack.py
 
-cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-corpus debug-corbel ## loads those of CANVOS=DIR and KAIROS_DOCS=DIR; also PALETTE_DOCS, YIP
+cloud-configs: directory-CANVOS directory-KAIROS_DOCS install-test debug-corbel ## loads those of CANVOS=DIR and KAIROS_DOCS=DIR; also PALETTE_DOCS, YIP
 	$(PYTEST) --capture=no Tests/System/corpus/test_cloud_configs.py
 
 bmcs: directory-BMCS debug-tests ## the Redfish client against the recorded BMCs in BMCS=DIR

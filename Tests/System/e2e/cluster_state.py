@@ -6,8 +6,6 @@ import os
 import re
 from pathlib import Path
 
-import yaml
-
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.lab import SITE_NAMESPACE, Lab
 from corbel_dev.lab.shell import run
@@ -25,7 +23,7 @@ GENERATED = re.compile(r"/etc/(kubernetes/(pki/|[\w-]+\.conf)|ssh/ssh_host|machi
 BACKUPS = re.compile(r"/etc/(kubernetes/tmp|corbel/(originals|site-cas)|\w+-$|\.pwd\.lock)")
 # The stratum says how the clock was last set. `kubeadm init` also publishes the resolver that it has found on its host,
 # which every other host finds by itself.
-OBSERVED = re.compile(r"local stratum |.*- 'resolvConf: ")
+OBSERVED = re.compile(r'local stratum | *"resolvConf: ')
 KINDS = "configmaps,daemonsets,deployments,services,roles,rolebindings,clusterroles,clusterrolebindings,nodes"
 CERTIFICATE_MAPS = {"cluster-info", "extension-apiserver-authentication", "kube-root-ca.crt"}
 PORTS = {"kube-apiserver": 6443, "etcd": 2379, "etcd's peers": 2380}
@@ -97,5 +95,6 @@ def _objects(lab: Lab) -> State:
         for allocated in ["clusterIP", "clusterIPs"]:
             item.get("spec", {}).pop(allocated, None)
         item["data"] = {key: text.splitlines() for key, text in item.get("data", {}).items()}
-        state[f"{item['kind']} {metadata.get('namespace', '')}/{metadata['name']}"] = yaml.safe_dump(item)
+        key = f"{item['kind']} {metadata.get('namespace', '')}/{metadata['name']}"
+        state[key] = json.dumps(item, indent=1, sort_keys=True)
     return state

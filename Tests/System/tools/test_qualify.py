@@ -40,6 +40,9 @@ class SelectionTests(unittest.TestCase):
             with pytest.raises(LabError):
                 suites.shard(self.SUITES, part, self.SECONDS)
 
+    def test_the_suites_are_known_before_any_package_is_installed(self):
+        assert "lifecycle" in run(PROJECT / "Tools/python", "-S", "-m", "System.e2e.catalogue", "--json")
+
     def test_each_suite_is_a_target_and_has_a_row(self):
         everything, listed = suites.all_suites(), run("make", "help", cwd=PROJECT)
         page = (PROJECT / "docs/STATUS.md").read_text()

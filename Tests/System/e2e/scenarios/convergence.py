@@ -5,8 +5,6 @@ import re
 import shutil
 from pathlib import Path
 
-import yaml
-
 from corbel_dev.lab.lab import CLUSTER, CORBEL_API, PROFILE
 from corbel_dev.lab.network import HUB_ADDRESS
 
@@ -22,6 +20,9 @@ LAYERS = ["os", "k8s"]
 
 
 def run(test: Scenario):
+    # The catalogue lists the scenarios before any package is installed.
+    import yaml
+
     lab = test.lab
     settings = yaml.safe_load(SETTINGS.read_text())
     proxy = {"httpProxy": f"http://{HUB_ADDRESS}:{site_properties.PROXY_PORT}", "credentialsFrom": {"name": "proxy"}}
