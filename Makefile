@@ -106,7 +106,8 @@ NEEDS.terraform := tofu
 NEEDS.fencing := redfish
 NEEDS.stateful-site := redfish
 NEEDS.fencing-leader := redfish
-$(foreach name,local-ui local-cluster local-operations appliance on-call patch-day,$(eval NEEDS.$(name) := browser))
+WITH_BROWSER := local-ui local-cluster local-operations appliance on-call operators-week patch-day
+$(foreach name,$(WITH_BROWSER),$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))
 E2E_STEPS := $(if $(filter --list,$(SCENARIO)),,$(addprefix install-,$(NEEDS)) debug-programs \
     $(if $(filter quickstart packages,$(SCENARIO)),docs) $(if $(filter self-upgrade%,$(SCENARIO)),previous-programs))
