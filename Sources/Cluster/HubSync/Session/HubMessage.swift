@@ -44,7 +44,7 @@ public enum HubMessage: Sendable, Hashable {
         case .hello:
             self = .hello(
                 heartbeatInterval: period(sent.heartbeatMilliseconds),
-                reconnectWindow: period(sent.reconnectMilliseconds),
+                reconnectWindow: min(period(sent.reconnectMilliseconds), ReconnectBackoff.longestWindow),
                 outdated: sent.outdated)
         case .host: self = .host(HostInstructions(sent: sent))
         case .changed:

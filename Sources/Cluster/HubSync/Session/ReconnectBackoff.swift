@@ -6,6 +6,9 @@ public struct ReconnectBackoff: Sendable {
     /// The longest pause, unless ``window`` is longer.
     private static let limit = Duration.seconds(20)
 
+    /// The ``window`` of the largest fleets.
+    static let longestWindow = Duration.seconds(60)
+
     /// The longest first pause.
     public var window = Duration.seconds(1)
     /// The number of pauses since the last success.
@@ -14,7 +17,7 @@ public struct ReconnectBackoff: Sendable {
     public init() {}
 
     /// Returns the ``window`` in which a hub accepts a fleet of this size.
-    public static func window(forHosts count: Int) -> Duration { .milliseconds(min(max(count, 1000), 60_000)) }
+    public static func window(forHosts count: Int) -> Duration { min(.milliseconds(max(count, 1000)), longestWindow) }
 
     /// Returns the next pause.
     ///

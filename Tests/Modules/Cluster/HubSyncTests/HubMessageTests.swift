@@ -37,6 +37,6 @@ struct HubMessageTests {
         let hello = HubMessage(json: [
             "type": "hello", "heartbeatMilliseconds": 0, "reconnectMilliseconds": 999_999_999,
         ])
-        #expect(hello == .hello(heartbeatInterval: .milliseconds(100), reconnectWindow: .seconds(600)))
+        #expect(hello == .hello(heartbeatInterval: .milliseconds(100), reconnectWindow: .seconds(60)))
     }
 }
