@@ -85,7 +85,7 @@ struct SpreadTests {
         world.run { $0.site.get(Node.self, "c")?.isReady == true }
         world.run(rounds: 3)
         #expect(world.site.snapshot[Self.web] == nil)
-        world.site.change(Node.self, "b") { $0.taints = [] }
+        world.site.change(Node.self, "b") { $0.spec["taints"] = [] }
         world.run(rounds: 3)
         #expect(world.site.snapshot[Self.web] != nil)
     }
