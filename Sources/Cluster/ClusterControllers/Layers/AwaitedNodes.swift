@@ -32,7 +32,7 @@ struct AwaitedNodes {
         guard wanted > 1, ready < wanted else { return nil }
     }
 
-    /// Whether the node is ready, and has lost the taints that every node has at first.
+    /// Whether the node is ready, and no longer has the taints that keep pods off a node while it starts.
     static func hasStarted(_ node: Node) -> Bool {
         let first = [Taint.notReady, Taint.networkUnavailable, WellKnown.uninitializedNode]
         return node.isReady && !node.taints.contains { first.contains($0.key) }
