@@ -9,10 +9,18 @@ struct DisruptionInvariant: Invariant {
 
     func observe(_ observation: Observation, in world: SimulatedWorld) -> [String] {
         switch observation {
-        case .goesDown(let host) where world.isAvailable(host): return checkDisruption(host, "goes down", world)
+        case .goesDown(let host) where world.isAvailable(host) && !isRestartedWhileUnready(host, world):
+            return checkDisruption(host, "goes down", world)
         case .resets(let host) where isBeingReset(host, world): return checkDisruption(host, "leaves", world)
         default: return []
         }
+    }
+
+    /// Whether a user takes down a host whose kubelet has not been healthy for a minute. It gets no requests anyway.
+    private func isRestartedWhileUnready(_ host: Int, _ world: SimulatedWorld) -> Bool {
+        let machine = world.machines[host]
+        return machine.agent.seen?.ownDisruption?.isManual == true
+            && world.now - machine.lastNodeHeartbeat >= .seconds(60)
     }
 
     /// Whether a healthy worker is being reset because its site removes it from its pool.
