@@ -214,6 +214,11 @@ public struct ControllerStateMachine: Sendable {
             return
         }
         cache.snapshot.watchedSince = wallClock
+        guard before != nil, hasSynced else { return }
+        // Reconcilers have derived their delays, and whether something has expired, from the old time.
+        for index in reconcilers.indices {
+            for object in cache.snapshot.list(reconcilers[index].primary) { wake(object.key, of: index, now: now) }
+        }
     }
 
     private mutating func apply(_ event: Event, now: Timestamp, random: Double) -> [Action] {

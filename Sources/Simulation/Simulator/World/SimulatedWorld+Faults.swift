@@ -118,8 +118,11 @@ extension SimulatedWorld {
             machines[host].diskIsFullUntil = now
             machines[host].diskIsSlowUntil = now
             machines[host].systemPodFailsUntil = now
-            machines[host].clockOffset = .zero
             machines[host].failing = [:]
+            guard machines[host].clockOffset != .zero else { continue }
+            machines[host].clockOffset = .zero
+            // Real controllers notice the step with the next periodic status of a Node, which is not simulated.
+            feed(.site(host: host), .tick)
         }
         for host in machines.indices where machines[host].power == .off { schedule(.powerOn(host), in: .seconds(1)) }
         if !hubIsUp { schedule(.hubStarts, in: .seconds(1)) }

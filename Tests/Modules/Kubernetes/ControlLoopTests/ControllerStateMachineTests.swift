@@ -237,20 +237,24 @@ import Testing
     }
 
     @Test(
-        "Wall-clock jumps do not change delays, and reconcilers see the wall-clock time",
+        "A step of the wall clock reconciles every object with the new time, and does not change delays",
         arguments: [-86_400, 86_400])
-    func ignoresWallClockJumps(jump: Int64) {
+    func reconcilesAfterClockStep(step: Int64) {
+        func waits(at time: Timestamp) -> [Machine.Action] {
+            let wait = Wait(.waitingForHost, time.rfc3339, on: key("a"), unblockedBy: "time")
+            return [.waits(Machine.WorkKey("punctual", key("a")), [wait])]
+        }
         var machine = Machine(reconcilers: [PunctualReconciler()])
         _ = machine.start()
         let list = Machine.Event.listed(ConfigMap.groupKind, [object("a", version: 5)], resourceVersion: "10")
         _ = machine.handle([list], now: second(0), wallClock: second(100_000), random: 0)
-        #expect(machine.nextWake(now: second(0)) == second(30))
         #expect(machine.cache.snapshot.watchedSince == second(100_000))
-        let later = second(100_029 + jump)
-        #expect(machine.handle([.tick], now: second(29), wallClock: later, random: 0) == [])
-        let actions = machine.handle([.tick], now: second(30), wallClock: later + .seconds(1), random: 0)
-        let wait = Wait(.waitingForHost, (later + .seconds(1)).rfc3339, on: key("a"), unblockedBy: "time")
-        #expect(actions == [.waits(Machine.WorkKey("punctual", key("a")), [wait])])
+        #expect(machine.handle([.tick], now: second(10), wallClock: second(100_010), random: 0) == [])
+        let later = second(100_029 + step)
+        #expect(machine.handle([.tick], now: second(29), wallClock: later, random: 0) == waits(at: later))
+        #expect(machine.nextWake(now: second(29)) == second(30))
+        let due = later + .seconds(1)
+        #expect(machine.handle([.tick], now: second(30), wallClock: due, random: 0) == waits(at: due))
         #expect(machine.nextWake(now: second(30)) == second(60))
         #expect(machine.cache.snapshot.watchedSince == later, "reconcilers learn when the clock was set")
     }
