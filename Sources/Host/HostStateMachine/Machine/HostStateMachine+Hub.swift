@@ -22,18 +22,16 @@ extension HostStateMachine {
     /// Ends the rollback from a system that did not reach the hub, when no neighbour could tell whether the hub was up.
     /// The previous OS image reached the hub before the trial. The same holds for new stages in the same slot.
     ///
-    ///     the previous OS image now           | so                     | then
-    ///     reaches it within its grace period| the image is at fault  | Reverted, cause Host
-    ///     does not                          | the hub is unreachable | the task starts again
+    ///     the previous OS image now                       | so                     | then
+    ///     reaches the hub                                 | the image is at fault  | Reverted, cause Host
+    ///     is healthy without it, after the grace period   | the hub is unreachable | the task starts again
     ///
     /// The controllers repeat a bootstrap themselves.
     mutating func settleAfterUnreachableHub(_ progress: TaskProgress) {
+        // Also after the grace period: a host that always starts slowly would otherwise repeat the task forever.
+        if reachesHub { return blameImageForHub(progress) }
         let isInGracePeriod = (progress.clock?.elapsed ?? .zero) < configuration.hubGracePeriod
-        if isInGracePeriod {
-            if reachesHub { blameImageForHub(progress) }
-            return
-        }
-        guard health.isHealthy(for: configuration.settlePeriod) else { return }
+        guard !isInGracePeriod, health.isHealthy(for: configuration.settlePeriod) else { return }
         guard progress.task.type == .repave || progress.task.type == .reboot else { return advance() }
         record.current = nil
         accept(progress.task)

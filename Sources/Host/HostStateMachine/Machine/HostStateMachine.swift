@@ -60,8 +60,8 @@ public struct HostStateMachine: Sendable {
         /// How long a new slot must be continuously healthy before it is committed. Some systems fail soon after they
         /// first look healthy.
         public var trialPeriod = Defaults.trialPeriod
-        /// How soon after a rollback the previous OS image has to reach the hub to show that the hub was not down:
-        /// three heartbeats.
+        /// The least time after a rollback in which the previous OS image can reach the hub, to show that the hub was
+        /// not down: three heartbeats.
         public var hubGracePeriod: Duration = .seconds(75)
         /// How often the validation clock is written to the journal.
         public var checkpointInterval: Duration = .seconds(30)

@@ -189,4 +189,33 @@ struct StandaloneTests {
         #expect(world.configured == (reason == nil ? "r2" : "r1"))
         #expect(world.reports.allSatisfy { $0.failedImages.isEmpty })
     }
+
+    @Test(
+        "A host that starts slowly after its rollback, and then reaches the hub, does not repeat the task",
+        arguments: [HostTask.TaskType.reboot, .repave])
+    func endsRollbackAfterSlowStart(type: HostTask.TaskType) {
+        var task = CrashWorld.task(type)
+        if type == .reboot { task.target?.osDigest = CrashWorld.old.osDigest }
+        task.gate = .prepare
+        var world = CrashWorld(.good, task: task)
+        world.changeHealth = { _, report in report.hub = .healthy }
+        let reachable = world.changeHealth
+        _ = run(&world, rounds: 3)
+        world.spec.task?.gate = .proceed
+        world.feed(.specChanged(world.spec))
+        world.run { $0.boots == 2 }
+        world.changeHealth = { _, report in
+            report.hub = Self.down
+            report.hasNewStages = true
+        }
+        world.run { $0.boots == 3 }
+        world.changeHealth = { _, report in
+            report.hub = Self.down
+            report.nodeService = Self.down
+        }
+        world.run { $0.uptime > .seconds(100) }
+        world.changeHealth = reachable
+        world.run()
+        #expect(world.status?.phase == .reverted && world.status?.cause == .host && world.boots == 3)
+    }
 }
