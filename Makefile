@@ -173,7 +173,7 @@ provider-test: install-providers debug-tests ## the providers against libvirt an
 	    $(SWIFT_TESTS) --filter ProviderContractTests
 
 store-test-long: debug-tests ## kills a hub two hundred times in the middle of writes
-	CORBEL_KILLS=200 $(SWIFT_TESTS) --filter '^ServeTests\.KillTests/writes'
+	CORBEL_KILLS=200 $(SWIFT_TESTS) --filter '^ServeTests\.KillTests/acknowledgedWrites'
 
 BUILD_IMAGE := $(AS_ROOT) Tools/python -c 'from corbel_dev.lab import systems; print(systems.system("2.0.0", recipe="debian-13").image)'
 
