@@ -62,13 +62,15 @@ def run(test: Scenario):
             fault = events.run_next(is_calm=usage.progress > 1 - CALM)
             test.expect_green(seconds=PROVISIONING)
             checks.expect_rejoined(test, hosts)
+            # Kubernetes may evict a host's pods just as it returns. That is a cost of this round, not of the next.
+            checks.expect_no_terminating_pod(test)
+            checks.expect_web(test, hosts)
             seconds = len(traffic.outage) - before
             seen = f"{seconds} s {' '.join(traffic.failures[failures:][:1])}"
             test.check(f"{fault} costs at most {BUDGETS[fault]} s of requests", seconds <= BUDGETS[fault], seen)
     for ledger in ledgers:
         test.expect(f"{ledger.title} accepts writes", lambda: (ledger.write(), f"{ledger.acknowledged} in all"))
         test.check(f"{ledger.title} has lost no acknowledged write", not ledger.losses, ledger.losses or "")
-    checks.expect_web(test, hosts)
     test.say(f"{traffic.succeeded} requests to the web application succeeded, and {len(traffic.failures)} failed")
     (lab.directory / "failed-requests.log").write_text("\n".join(traffic.failures))
     usage.check()
