@@ -32,6 +32,10 @@ def only_in_kubernetes(found: Difference) -> bool:
     return found.hub == ABSENT
 
 
+def has_one_more_at_hub(found: Difference) -> bool:
+    return len(found.hub) == len(found.kubernetes) + 1
+
+
 def is_omitted_empty_value(found: Difference) -> bool:
     return found.hub == ABSENT and found.kubernetes in [None, "", {}]
 
@@ -85,7 +89,7 @@ KNOWN: dict[str, list[Rule]] = {
     "order of merged lists": [Rule("strategic merge list", r"finalizers\.\d")],
     "managedFields": [
         Rule("/Lease:", r"fieldsV1\.f:spec(\.\.)?", only_at_hub),
-        Rule("update/Lease:", "managedFields", lambda found: len(found.hub) == len(found.kubernetes) + 1),
+        Rule("update/Lease:", "managedFields", has_one_more_at_hub),
         Rule("namespaces:", r"fieldsV1\.f:(spec|status)", only_at_hub),
         Rule("signing_requests:", "managedFields"),
         Rule("events: (create in events.k8s.io|delete collection)", r"managedFields\.0\.(apiVersion|fieldsV1\..*)"),
@@ -95,7 +99,9 @@ KNOWN: dict[str, list[Rule]] = {
     "table columns": [
         Rule("table", r"columnDefinitions\.\d+\.(description|type)"),
         Rule("table", r"cells\.\d+", lambda found: not found.hub and not found.kubernetes),
+        Rule("RegistrationToken: table", "columnDefinitions|cells", has_one_more_at_hub),
     ],
+    "warnings": [Rule("^role_bindings:", "warning", lambda found: "the hub has no" in found.hub)],
     "discovery": [
         Rule("^discovery:", "storageVersionHash", only_in_kubernetes),
         Rule("^discovery: v1", "apiVersion", only_at_hub),

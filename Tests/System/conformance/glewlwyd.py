@@ -10,6 +10,7 @@ from contextlib import closing
 from pathlib import Path
 
 import requests
+from requests.adapters import HTTPAdapter, Retry
 
 PASSWORD = "password"
 START_SECONDS = 60
@@ -187,6 +188,8 @@ class Glewlwyd:
 
     def _session(self, user: str) -> requests.Session:
         session = browser(self.ca)
+        # The provider logs that it has started before it listens.
+        session.mount(self._url, HTTPAdapter(max_retries=Retry(connect=8, read=0, backoff_factor=0.1)))
         session.post(f"{self._url}/api/auth/", json={"username": user, "password": PASSWORD}).raise_for_status()
         return session
 

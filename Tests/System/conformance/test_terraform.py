@@ -87,8 +87,8 @@ def test_apply_update_and_destroy(example, hub, new_kubectl):
     assert new_kubectl.json("get", "edgecluster", "shop-1")["spec"] == site
     token = example("output", "-raw", "token")
     assert token.partition(".")[2] not in output + example("show") + new_kubectl("get", KINDS, "-o", "json")
-    register(hub, "new-1", token)
-    assert new_kubectl.json("get", "edgehost", "new-1")["metadata"]["labels"]["site"] == "shop-1"
+    register(hub, "host-1", token)
+    assert new_kubectl.json("get", "edgehost", "host-1")["metadata"]["labels"]["site"] == "shop-1"
     assert example.plan() == {}
 
     edit(example.directory / "main.tf", '192.0.2.120"', '192.0.2.120", ingressReplicas = 3')
@@ -99,7 +99,7 @@ def test_apply_update_and_destroy(example, hub, new_kubectl):
     assert new_kubectl.json("get", "edgecluster", "shop-1")["spec"]["variables"]["ingressReplicas"] == "3"
     assert new_kubectl.json("get", "clusterprofile", "infrastructure")["spec"]["variables"][1]["default"] == 200
     with pytest.raises(urllib.error.HTTPError, match="401"):
-        register(hub, "new-2", token)
+        register(hub, "host-2", token)
     assert example.plan() == {}
 
     example.apply("-destroy")
