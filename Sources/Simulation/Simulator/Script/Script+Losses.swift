@@ -18,7 +18,12 @@ extension Script {
         let hasLosses = entries.contains { entry in
             if case .fault(.lost(let host)) = entry.event { cluster.hosts.contains(host) } else { false }
         }
-        guard !hasLosses, cluster.machines.count - majority >= cluster.controlPlane.count else { return }
+        // A control plane that has taken all spares cannot replace a host, and may not shrink to one.
+        let takesSpares = entries.contains { entry in
+            if case .action(.add(let hosts, "masters"), _) = entry.event { hosts == cluster.spares } else { false }
+        }
+        guard !hasLosses, !takesSpares else { return }
+        guard cluster.machines.count - majority >= cluster.controlPlane.count else { return }
         var hosts = cluster.controlPlane
         for _ in 0..<majority {
             guard let host = rng.pick(hosts) else { return }
