@@ -23,6 +23,18 @@ struct StandaloneTests {
         return world
     }
 
+    /// Returns a host that reached the hub, and has just rebooted for `task`.
+    private static func rebooted(for task: HostTask) -> CrashWorld {
+        var world = CrashWorld(.good, task: task)
+        world.spec.task?.gate = .prepare
+        world.changeHealth = { _, report in report.hub = .healthy }
+        _ = run(&world, rounds: 3)
+        world.spec.task?.gate = .proceed
+        world.feed(.specChanged(world.spec))
+        world.run { $0.boots == 2 }
+        return world
+    }
+
     @Test("The host commits a system without Kubernetes, wherever the power is cut")
     func commitsWithoutKubernetes() {
         var plain = Self.spare()
@@ -169,14 +181,8 @@ struct StandaloneTests {
         var task = CrashWorld.task(.reboot)
         task.target = CrashWorld.old
         task.target?.revision = "r2"
-        task.gate = .prepare
-        var world = CrashWorld(.good, task: task)
-        world.changeHealth = { _, report in report.hub = .healthy }
+        var world = Self.rebooted(for: task)
         let reachable = world.changeHealth
-        _ = run(&world, rounds: 3)
-        world.spec.task?.gate = .proceed
-        world.feed(.specChanged(world.spec))
-        world.run { $0.boots == 2 }
         world.changeHealth = { _, report in
             report.hub = Self.down
             report.hasNewStages = hasNewStages
@@ -196,14 +202,8 @@ struct StandaloneTests {
     func endsRollbackAfterSlowStart(type: HostTask.TaskType) {
         var task = CrashWorld.task(type)
         if type == .reboot { task.target?.osDigest = CrashWorld.old.osDigest }
-        task.gate = .prepare
-        var world = CrashWorld(.good, task: task)
-        world.changeHealth = { _, report in report.hub = .healthy }
+        var world = Self.rebooted(for: task)
         let reachable = world.changeHealth
-        _ = run(&world, rounds: 3)
-        world.spec.task?.gate = .proceed
-        world.feed(.specChanged(world.spec))
-        world.run { $0.boots == 2 }
         world.changeHealth = { _, report in
             report.hub = Self.down
             report.hasNewStages = true
