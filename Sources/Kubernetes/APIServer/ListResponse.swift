@@ -66,8 +66,8 @@ enum ListForm: Sendable {
     fileprivate func write(_ element: SelectedEntries.Element, into bytes: inout [UInt8]) throws {
         switch self {
         case .objects: try element.entry.serve(into: &bytes)
-        case .metadata: PartialObjectMetadata.object(try element.object()).encode(into: &bytes)
-        case .table(let printer): printer.row(try element.object()).encode(into: &bytes)
+        case .metadata: PartialObjectMetadata.object(try element.object().visible).encode(into: &bytes)
+        case .table(let printer): printer.row(try element.object().visible).encode(into: &bytes)
         }
     }
 }

@@ -286,7 +286,8 @@ struct ResourceHandler: Sendable {
         return .document(document)
     }
 
-    private func response(for object: Unstructured, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
+    private func response(for stored: Unstructured, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
+        let object = stored.visible
         let json: JSONValue
         switch try Representation.negotiate(request.accept) {
         case .object: json = object.json

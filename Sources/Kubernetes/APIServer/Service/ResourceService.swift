@@ -67,8 +67,7 @@ final class ResourceService: Sendable {
                 now: clock.now, definition: definition)
             _ = try await requireNamespace(of: prepared, definition)
             let (complete, warnings) = try await admit(prepared, over: nil, definition, context)
-            let tracked = ManagedFields.trackUpdate(
-                from: nil, to: complete, by: writer(context), definition: definition)
+            let tracked = track(complete, over: nil, definition, context)
             let result = WriteResult(object: tracked, isCreated: true, warnings: admitted.warnings + warnings)
             switch try await putNew(tracked, definition, context) {
             case .stored(let stored, let entry): return result.with(stored, entry)
@@ -211,9 +210,17 @@ final class ResourceService: Sendable {
             finished.json["metadata", "managedFields"] = change.object.json["metadata", "managedFields"]
             return (finished, warnings)
         }
-        return (
-            ManagedFields.trackUpdate(from: old, to: finished, by: writer(context), definition: definition), warnings
-        )
+        return (track(finished, over: old, definition, context), warnings)
+    }
+
+    /// Returns the object with the managed fields of an update, which cover only what clients can see.
+    private func track(
+        _ object: Unstructured, over old: Unstructured?, _ definition: ResourceDefinition, _ context: WriteContext
+    ) -> Unstructured {
+        var tracked = ManagedFields.trackUpdate(
+            from: old?.visible, to: object.visible, by: writer(context), definition: definition)
+        if let change = object.lastChange { tracked.lastChange = change }
+        return tracked
     }
 
     /// Applies defaults, admission and validation.

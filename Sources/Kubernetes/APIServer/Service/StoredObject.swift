@@ -10,6 +10,9 @@ import ResourceStore
 ///
 /// The metadata comes first, so that the resourceVersion can be inserted after a fixed prefix. Serving an object only
 /// copies bytes, without decoding or encoding.
+///
+/// What clients must not receive (see `Unstructured.visible`) stands between two line feeds, and the bytes of
+/// such an object end with a third. They are white space to a JSON parser, and occur nowhere else.
 enum StoredObject {
     /// The maximum size of an object, in bytes. The limit is that of Kubernetes: etcd accepts writes of up to 1.5
     /// MiB, keys included, and objects of the hub may have to move to a site.
@@ -26,6 +29,7 @@ enum StoredObject {
     static let depthLimit = JSONLimits().depth - 16
 
     fileprivate static let prefix = Array(#"{"metadata":{"#.utf8)
+    fileprivate static let mark = UInt8(ascii: "\n")
 
     /// Returns the bytes to store.
     ///
@@ -53,12 +57,13 @@ enum StoredObject {
     }
 
     fileprivate static func encode(_ object: Unstructured) -> [UInt8] {
-        var metadata = object.json["metadata"] ?? [:]
+        var metadata = object.visible.json["metadata"] ?? [:]
+        let hidden = object.annotation(LastChange.annotation)
         if metadata["resourceVersion"] != nil { metadata["resourceVersion"] = nil }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(4096)
         bytes += #"{"metadata":"#.utf8
-        metadata.encode(into: &bytes)
+        if let hidden { encode(metadata, hiding: hidden, into: &bytes) } else { metadata.encode(into: &bytes) }
         for (key, value) in object.json.objectValue ?? [:] where key != "metadata" {
             bytes.append(UInt8(ascii: ","))
             JSONValue.string(key).encode(into: &bytes)
@@ -66,8 +71,24 @@ enum StoredObject {
             value.encode(into: &bytes)
         }
         bytes.append(UInt8(ascii: "}"))
+        if hidden != nil { bytes.append(mark) }
         // Copy the bytes to drop the spare capacity, which the store and its watches would keep otherwise.
         return Array(bytes[...])
+    }
+
+    /// Appends metadata that ends with the annotations, so that the hidden one is in a single range of bytes.
+    private static func encode(_ metadata: JSONValue, hiding lastChange: String, into bytes: inout [UInt8]) {
+        var rest = metadata
+        rest["annotations"] = nil
+        bytes += rest.encoded.dropLast()
+        let member = "\"\(LastChange.annotation)\":\(JSONValue.string(lastChange).encodedText)"
+        if let others = metadata["annotations"] {
+            bytes += #","annotations":"#.utf8
+            bytes += others.encoded.dropLast()
+            bytes += "\n,\(member)\n}}".utf8
+        } else {
+            bytes += "\n,\"annotations\":{\(member)}\n}".utf8
+        }
     }
 }
 
@@ -127,7 +148,7 @@ extension StoreEntry {
     func serve(into bytes: inout [UInt8], at revision: StoreRevision? = nil) throws {
         guard hasMetadataPrefix else {
             // Another program or an older version has written the entry.
-            var object = try decoded()
+            var object = try decoded().visible
             if let revision { object.resourceVersion = revision.resourceVersion }
             bytes += object.json.encoded
             return
@@ -137,11 +158,24 @@ extension StoreEntry {
         bytes += #""resourceVersion":""#.utf8
         bytes += (revision ?? self.revision).resourceVersion.utf8
         bytes += #"","#.utf8
-        bytes += value[prefix.count...]
+        let rest = value[prefix.count...]
+        let parts = rest.last == StoredObject.mark ? rest.split(separator: StoredObject.mark) : [rest]
+        for (index, part) in parts.enumerated() where index != 1 { bytes += part }
     }
 }
 
 extension Unstructured {
     /// The object as a store has it, whatever its size. Only for changes to a store from which nothing serves.
     public var storedBytes: [UInt8] { StoredObject.encode(self) }
+
+    /// The object without its `LastChange`, which only clients in the server's process receive.
+    ///
+    /// Tools such as Terraform compare an object with what they have written. An annotation that changes with each
+    /// write would fail their updates.
+    var visible: Unstructured {
+        guard annotation(LastChange.annotation) != nil else { return self }
+        var object = self
+        object.lastChange = nil
+        return object
+    }
 }

@@ -29,7 +29,8 @@ struct WatchLines: Sendable {
         return try SharedEvents.line(.added, StoredState(entry: element.entry, revision: element.entry.revision))
     }
 
-    private mutating func line(_ type: WatchEventType, _ object: Unstructured) -> [UInt8] {
+    private mutating func line(_ type: WatchEventType, _ stored: Unstructured) -> [UInt8] {
+        let object = stored.visible
         guard watch.representation == .table else {
             return line(type.rawValue, PartialObjectMetadata.object(object))
         }

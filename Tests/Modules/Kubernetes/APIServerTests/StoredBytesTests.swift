@@ -1,6 +1,7 @@
 import APIMachinery
 import APIServer
 import CorbelAPI
+import ResourceClient
 import ResourceStore
 import Testing
 
@@ -25,6 +26,47 @@ struct StoredBytesTests {
         try await server.watch(maps) { lines in
             let event = try await lines.next()
             #expect(event == ["type": "ADDED", "object": created.json])
+        }
+    }
+
+    @Test("Only clients in the process see the last change", arguments: [[:], ["a": "x\n,"], ["a": "1", "z": "2"]])
+    func hidesLastChange(annotations: [String: String]) async throws {
+        let change = LastChange(by: "a \"b\"\n", at: Timestamp(seconds: 1))
+        let (server, plain) = (try await Server(plugins: [Stamp(change: change)]), try await Server())
+        var object = Unstructured(json: configMap("a", ["k": "1"]))
+        object.annotations = annotations
+        let metadata = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
+        let table = "application/json;as=Table;g=meta.k8s.io;v=v1"
+        let json = "application/json"
+        let requests: [(method: String, target: String, accept: String)] = [
+            ("POST", "?dryRun=All", json), ("POST", "", json), ("PUT", "/a", json), ("GET", "/a", json),
+            ("GET", "/a", metadata), ("GET", "/a", table), ("GET", "", json), ("GET", "", table),
+            ("GET", "", metadata.replacing("Metadata", with: "MetadataList")),
+        ]
+        for (method, target, accept) in requests {
+            let body = method == "GET" ? nil : object.json
+            let expected = await plain.send(method, maps + target, body, accept: accept)
+            let response = await server.send(method, maps + target, body, accept: accept)
+            #expect(response.status < 300 && response.json == expected.json, "\(method) \(target) as \(accept)")
+        }
+        for accept in [json, metadata, table] {
+            try await server.watch(maps, accept: accept) { lines in
+                let event = try #require(try await lines.next())
+                #expect(!event.encodedText.contains(LastChange.annotation))
+            }
+        }
+        let stored = try await server.client.get(ObjectKey(ConfigMap.groupKind, namespace: "default", name: "a"))
+        #expect(stored.lastChange == change && stored.annotations.count == annotations.count + 1)
+    }
+
+    private struct Stamp: AdmissionPlugin {
+        let kinds: Set<GroupKind>? = [ConfigMap.groupKind]
+        let change: LastChange
+
+        func admit(_ request: AdmissionRequest) -> Unstructured {
+            var object = request.object
+            object.lastChange = change
+            return object
         }
     }
 
