@@ -126,15 +126,15 @@ def update_hosts(test: Scenario):
     site = test.lab.site
     update = test.propose(test.lab.change("1.0.3", k8s={"values": MAX_PODS}))
     test.approve(update, "--downtime")
-    snapshot = "volumesnapshots/" + expect_snapshot(test, "update", "the update takes a snapshot")
-    set_status(site, snapshot, {"readyToUse": False, "error": {"message": "the pool is full"}})
-    expect_wait(test, "it waits for the snapshot, and shows the driver's error", "has failed: the pool is full")
-    set_status(site, snapshot, {"readyToUse": True, "error": None})
     for target, _, text, passing in PROBES:
         expect_wait(test, f"it waits for {target}", text)
         limits = {node["status"]["capacity"]["pods"] for node in test.lab.nodes()}
         test.check("no host has been updated", "150" not in limits, limits)
         set_status(site, target, passing)
+    snapshot = "volumesnapshots/" + expect_snapshot(test, "update", "the update takes a snapshot")
+    set_status(site, snapshot, {"readyToUse": False, "error": {"message": "the pool is full"}})
+    expect_wait(test, "it waits for the snapshot, and shows the driver's error", "has failed: the pool is full")
+    set_status(site, snapshot, {"readyToUse": True, "error": None})
     test.expect_phase(update, seconds=600)
     count = field(test.current(update), "status", "volumeSnapshots")
     test.check("the update has recorded its snapshot", count == 1, count)
