@@ -21,7 +21,7 @@ def run(test: Scenario):
     test.lab.site.kubectl("cordon", hosts[2].name)
     test.expect(
         "`corbel explain` shows a node that somebody has cordoned",
-        lambda: (f"cordoned the node {hosts[2].name}" in (text := test.lab.hub.corbel("explain", CLUSTER)), text),
+        lambda: (f"{hosts[2].name} is cordoned" in (text := test.lab.hub.corbel("explain", CLUSTER)), text),
     )
 
 
