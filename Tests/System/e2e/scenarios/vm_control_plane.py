@@ -121,6 +121,8 @@ def push_profile(lab: Lab, system: systems.System):
     config = {"clusterConfiguration": releases.cluster_configuration()}
     if IS_EMULATED:
         config["initConfiguration"] = {"nodeRegistration": {"ignorePreflightErrors": ["NumCPU"]}}
+        # Kubernetes' own pods request 850m of the only processor.
+        config["kubeletConfiguration"] = {"systemReserved": {"cpu": "50m"}, "kubeReserved": {"cpu": "50m"}}
     values = json.dumps({"metricsServer": {"enabled": False}, "cluster": {"config": config}})
     layers = [
         {"name": "os", "type": "os", "pack": {"name": "system", "version": system.version}},
