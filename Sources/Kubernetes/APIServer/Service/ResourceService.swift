@@ -237,6 +237,9 @@ final class ResourceService: Sendable {
         let validated = definition.isBuiltIn ? nil : request.object
         if let validated { try definition.requireValid(validated, old: old) }
         var warnings: [String] = []
+        if let value = object.annotation(LastChange.annotation), value != old?.annotation(LastChange.annotation) {
+            warnings.append("metadata.annotations[\(LastChange.annotation)] is reserved for the server: remove it")
+        }
         for plugin in plugins where plugin.kinds?.contains(definition.groupKind) ?? true {
             request.object = try await plugin.admit(request)
             warnings += await plugin.warnings(request)

@@ -59,6 +59,19 @@ struct StoredBytesTests {
         #expect(stored.lastChange == change && stored.annotations.count == annotations.count + 1)
     }
 
+    @Test("A client that sets the last change gets a warning, and no other does")
+    func warnsOfLastChange() async throws {
+        let change = LastChange(by: "ada", at: Timestamp(seconds: 1))
+        let server = try await Server(plugins: [Stamp(change: change)])
+        var object = Unstructured(json: configMap("a", ["k": "1"]))
+        #expect(await server.send("POST", maps, object.json).warnings.isEmpty)
+        #expect(await server.send("PUT", maps + "/a", object.json).warnings.isEmpty)
+        object.annotations[LastChange.annotation] = "someone else"
+        #expect(
+            await server.send("PUT", maps + "/a", object.json).warnings
+                == ["metadata.annotations[corbel.dev/last-change] is reserved for the server: remove it"])
+    }
+
     private struct Stamp: AdmissionPlugin {
         let kinds: Set<GroupKind>? = [ConfigMap.groupKind]
         let change: LastChange
