@@ -34,6 +34,17 @@ enum PodNetwork {
         ]
     }
 
+    /// Removes every container that Kubernetes has created, and the network namespaces of their pods.
+    static func removeContainers(timeout: Duration) -> HostStep {
+        let script = """
+            export CONTAINERD_NAMESPACE=k8s.io
+            ctr tasks list --quiet | xargs -r ctr tasks delete --force
+            ctr containers list --quiet | xargs -r ctr containers delete
+            ip netns list | grep -o '^cni-[^ ]*' | xargs -r -n 1 ip netns delete
+            """
+        return HostStep("remove all containers", .shell(script, timeout: timeout), mayFail: true)
+    }
+
     /// Removes what would disturb another attempt to join. A host that leaves its cluster also reboots.
     static func reset(_ node: NodeSpecification) -> [HostStep] {
         removePodRoutes(node) + resetNetwork + [discardPlugins]

@@ -112,6 +112,8 @@ public struct Kubeadm: KubernetesDistribution {
         var steps = [HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true)] + PodNetwork.detach
         steps.append(
             HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true))
+        // kubeadm misses a pod that containerd was still creating when kubelet stopped.
+        steps.append(PodNetwork.removeContainers(timeout: Self.stepTimeout))
         return steps + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + PodNetwork.reset(node)
     }
 }

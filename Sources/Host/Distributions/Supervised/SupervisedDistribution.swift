@@ -187,17 +187,11 @@ extension SupervisedDistribution {
     // MARK: Resetting
 
     func reset(_ node: NodeSpecification) -> [HostStep] {
-        let removeContainers = """
-            export CONTAINERD_NAMESPACE=k8s.io
-            ctr tasks list --quiet | xargs -r ctr tasks delete --force
-            ctr containers list --quiet | xargs -r ctr containers delete
-            ip netns list | grep -o '^cni-[^ ]*' | xargs -r -n 1 ip netns delete
-            """
         let unmount = "grep -o ' /var/lib/kubelet/[^ ]*' /proc/self/mounts | sort -r | xargs -r umount --lazy"
         let stop = [
             HostStep("keep \(name) from starting", .remove(path: roleFile)),
             HostStep("stop \(name)", .stopService(nodeService), mayFail: true),
-            HostStep("remove all containers", .shell(removeContainers, timeout: Self.timeout), mayFail: true),
+            PodNetwork.removeContainers(timeout: Self.timeout),
             HostStep("make containerd forget their pods", .restartService("containerd"), mayFail: true),
             // This must succeed, since the next steps leave alone what is still mounted.
             HostStep("unmount the volumes of pods", .shell(unmount, timeout: Self.timeout)),

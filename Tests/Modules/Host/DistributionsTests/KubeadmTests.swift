@@ -486,6 +486,14 @@ struct KubeadmTests {
         #expect(!others.contains { $0.contains("corbel") || $0.contains("/etc/ssh") })
     }
 
+    @Test("A reset removes the containers that kubeadm has left, before their volumes")
+    func resetRemovesContainers() throws {
+        let reset = commands(Kubeadm().reset(Self.node()))
+        let steps = ["kubeadm reset", "ctr containers delete", "remove /var/lib/kubelet"]
+        let positions = try steps.map { step in try #require(reset.firstIndex { $0.contains(step) }) }
+        #expect(positions == positions.sorted())
+    }
+
     @Test("A reset removes the pod network but keeps the directory that containerd watches")
     func resetNetwork() throws {
         let steps = Kubeadm().reset(Self.node())
