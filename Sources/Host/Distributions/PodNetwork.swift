@@ -36,9 +36,16 @@ enum PodNetwork {
 
     /// Removes every container that Kubernetes has created, and the network namespaces of their pods.
     static func removeContainers(timeout: Duration) -> HostStep {
+        // A shim can hang if kubelet stops while its pod starts. Each shim runs in the bundle of its pod.
         let script = """
             export CONTAINERD_NAMESPACE=k8s.io
-            ctr tasks list --quiet | xargs -r ctr tasks delete --force
+            timeout 30 sh -c 'ctr tasks list --quiet | xargs -r ctr tasks delete --force'
+            shims=$(find /proc/[0-9]*/cwd -lname '*/io.containerd.runtime.v2.task/k8s.io/*' | cut -d / -f 3)
+            if [ -n "$shims" ]; then
+                systemctl kill --signal SIGKILL 'cri-containerd-*.scope'
+                kill -KILL $shims
+                systemctl restart containerd
+            fi
             ctr containers list --quiet | xargs -r ctr containers delete
             ip netns list | grep -o '^cni-[^ ]*' | xargs -r -n 1 ip netns delete
             """
