@@ -492,6 +492,11 @@ struct KubeadmTests {
         let steps = ["kubeadm reset", "ctr containers delete", "remove /var/lib/kubelet"]
         let positions = try steps.map { step in try #require(reset.firstIndex { $0.contains(step) }) }
         #expect(positions == positions.sorted())
+        // A shim may hang, and containerd does not kill all containers of one that has died.
+        let script = reset[positions[1]]
+        let parts = ["timeout 30", "systemctl kill", "kill -KILL $shims", "restart containerd", "containers delete"]
+        let order = try parts.map { try #require(script.firstRange(of: $0)).lowerBound }
+        #expect(order == order.sorted())
     }
 
     @Test("A reset removes the pod network but keeps the directory that containerd watches")
