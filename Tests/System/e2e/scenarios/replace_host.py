@@ -1,8 +1,8 @@
-"""The leader loses power for good. The virtual IP moves to another host, and a spare takes the leader's place."""
+"""The leader loses power for good. The virtual IP moves, and a spare takes the leader's place while the hub is down."""
 
 import time
 
-from corbel_dev.lab.api import field
+from corbel_dev.lab.api import field, is_ready, name
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.hub import documents
 from corbel_dev.lab.lab import control_plane, edge_cluster, health
@@ -30,10 +30,16 @@ def run(test: Scenario):
     test.expect(f"the cluster reports {leader.name} as unreachable, and keeps it", lambda: is_missed(test, leader))
     checks.expect_web(test, others)
 
+    test.lab.hub.kill()
+    test.check("the hub is killed before the spare has joined", spare.name not in map(name, test.lab.nodes()))
     test.say("the spare joins after five minutes")
     members = [*others, spare]
-    test.expect_green(checks.names(members), PROVISIONING)
+    test.expect(f"the site replaces {leader.name} with {spare.name}", lambda: has_nodes(test, members), PROVISIONING)
     etcd.expect_members(test, members)
+
+    test.say("the hub is back")
+    test.lab.hub.start()
+    test.expect_green(checks.names(members))
     machines = sorted(test.host_machines())
     test.check(f"the site has no HostMachine for {leader.name}", machines == checks.names(members), machines)
     test.expect(f"the hub shows {leader.name} as unreachable", lambda: is_unreachable(test, leader))
@@ -62,6 +68,11 @@ def expect_leader(test: Scenario, hosts: list[Host]) -> Host:
 
     test.expect("the site's leader, and no other host, has the virtual IP and responds at it", has_both)
     return holders[0]
+
+
+def has_nodes(test: Scenario, hosts: list[Host]):
+    nodes = {name(node): is_ready(node) for node in test.lab.nodes()}
+    return nodes == dict.fromkeys(checks.names(hosts), True), nodes
 
 
 def is_missed(test: Scenario, host: Host):
