@@ -30,9 +30,10 @@ def run(test: Scenario):
     test.expect(f"the cluster reports {leader.name} as unreachable, and keeps it", lambda: is_missed(test, leader))
     checks.expect_web(test, others)
 
+    # Hub and site each wait five minutes. The site starts later, when the node stops being Ready.
+    test.expect(f"the hub shows {leader.name} as unreachable", lambda: is_unreachable(test, leader), PROVISIONING)
     test.lab.hub.kill()
-    test.check("the hub is killed before the spare has joined", spare.name not in map(name, test.lab.nodes()))
-    test.say("the spare joins after five minutes")
+    test.check("the hub is killed before the site chooses the spare", spare.name not in test.host_machines())
     members = [*others, spare]
     test.expect(f"the site replaces {leader.name} with {spare.name}", lambda: has_nodes(test, members), PROVISIONING)
     etcd.expect_members(test, members)
@@ -42,7 +43,6 @@ def run(test: Scenario):
     test.expect_green(checks.names(members))
     machines = sorted(test.host_machines())
     test.check(f"the site has no HostMachine for {leader.name}", machines == checks.names(members), machines)
-    test.expect(f"the hub shows {leader.name} as unreachable", lambda: is_unreachable(test, leader))
     expect_leader(test, members)
     checks.check_untouched(test, " and ".join(checks.names(others)), before)
     check_cluster(test, members)
