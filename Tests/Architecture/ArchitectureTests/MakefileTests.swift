@@ -15,8 +15,8 @@ struct MakefileTests {
         mkdir bin/symbols
         touch bin/symbols/{corbel,corbel-agent}.debug
         chmod 755 bin/*
-        mkdir -p .build/web-libraries/novnc/core
-        touch .build/tools/helm-LICENSE .build/web-libraries/{LICENSE,novnc/core/rfb.js}
+        mkdir -p .build/web-libraries/{marked,novnc/core}
+        touch .build/tools/helm-LICENSE .build/web-libraries/{LICENSE,marked/marked.min.js,novnc/core/rfb.js}
         touch Package.resolved .build/checkouts/swift-nio/{LICENSE,NOTICE,Sources/CNIOLLHTTP/LICENSE}
         git init --quiet
         git add .
@@ -53,7 +53,7 @@ struct MakefileTests {
         for file in [
             "bin/corbel", "bin/corbel-agent", "bin/helm", "packaging/corbel.service", "examples/site.yaml",
             "docs/README.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
-            "web-libraries/novnc/core/rfb.js",
+            "web-libraries/marked/marked.min.js", "web-libraries/novnc/core/rfb.js",
         ] {
             #expect(paths.contains(directory + file), "\(file) is missing")
         }
