@@ -95,7 +95,7 @@ struct Connect: TerminalCommand {
         else { return nil }
         let version = selector.cluster
         let cache = context.cacheDirectory.map { ["\($0)/kubectl/\(version.series)"] } ?? []
-        let path = await selector.searchPath(trying: cache + [try context.builtDirectory("kubectl")])
+        let path = await selector.searchPath(trying: cache + [try await context.builtDirectory("kubectl")])
         if path == nil, command.first == "kubectl" {
             context.progress.event(
                 "warning: no kubectl on this machine fits Kubernetes \(version.series) of \(cluster.name); "

@@ -237,7 +237,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         logFormat.bootstrap()
         var logger = Logger(label: "corbel")
         logger.logLevel = try level
-        var configuration = try hubConfiguration(in: .process)
+        var configuration = try await hubConfiguration(in: .process)
         configuration.recoveryKey = try await recoveryKey.read(in: .process)
         let hub = HubProcess(configuration, logger: logger) { [logger] in announce($0, logger) }
         do {
@@ -248,7 +248,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         }
     }
 
-    private func hubConfiguration(in context: CommandContext) throws -> HubConfiguration {
+    private func hubConfiguration(in context: CommandContext) async throws -> HubConfiguration {
         let address = try ListenAddress(listen)
         var configuration = HubConfiguration(
             dataDirectory: context.absolute(dataDirectory), host: address.host, port: address.port,
@@ -258,10 +258,10 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
         configuration.advertisedAddress = try advertisedEndpoint()
         configuration.ownHost = ownHost
-        configuration.documentationDirectory =
-            try documentationDirectory.map(context.absolute) ?? context.builtDirectory("site")
-        configuration.webLibraryDirectory =
-            try webLibraryDirectory.map(context.absolute) ?? context.builtDirectory("web-libraries")
+        let site = try await context.builtDirectory("site")
+        let webLibraries = try await context.builtDirectory("web-libraries")
+        configuration.documentationDirectory = documentationDirectory.map(context.absolute) ?? site
+        configuration.webLibraryDirectory = webLibraryDirectory.map(context.absolute) ?? webLibraries
         configuration.servicesDomain = servicesDomain
         configuration.storeCAKeyFile = storeCAKey.map(context.absolute)
         configuration.backupDirectory = backupDirectory.map(context.absolute)

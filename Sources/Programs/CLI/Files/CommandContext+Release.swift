@@ -7,7 +7,7 @@ import Reports
 extension CommandContext {
     /// Returns the directory `packaging` of this program's release, which has the recipes and the starter content.
     func packagingDirectory() async throws -> String {
-        let directory = try environment["CORBEL_PACKAGING"] ?? "\(releaseDirectory().path)/packaging"
+        let directory = try environment["CORBEL_PACKAGING"] ?? "\(releaseDirectory())/packaging"
         guard try await files.exists("\(directory)/recipes") else {
             throw UserFacingError(
                 "\(directory) does not have Corbel's recipes",
@@ -17,16 +17,18 @@ extension CommandContext {
     }
 
     /// Returns a directory of the release that a source tree has in `.build`, such as `site`. It need not exist.
-    func builtDirectory(_ name: String) throws -> String {
+    func builtDirectory(_ name: String) async throws -> String {
         let release = try releaseDirectory()
-        return release.path + (release.isSourceTree ? "/.build/" : "/") + name
+        // A hub that continues as the owner of its data may not be allowed to look there.
+        let isSourceTree = (try? await files.exists("\(release)/Package.swift")) == true
+        return release + (isSourceTree ? "/.build/" : "/") + name
     }
 
-    /// A release has its other files beside the directory of the programs, and the source tree beside `.build`.
-    private func releaseDirectory() throws -> (path: String, isSourceTree: Bool) {
+    /// Returns the root of this program's release or source tree: the parent of `.build`, or else of `bin`.
+    private func releaseDirectory() throws -> String {
         let program = try CurrentExecutable.path()
-        if let build = program.firstRange(of: "/.build/") { return (String(program[..<build.lowerBound]), true) }
-        return (program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined(), false)
+        if let build = program.firstRange(of: "/.build/") { return String(program[..<build.lowerBound]) }
+        return program.split(separator: "/").dropLast(2).map { "/\($0)" }.joined()
     }
 
     /// The directory for files that only save time; `nil` for a user without a home.
