@@ -125,6 +125,13 @@ struct RootTree: Sendable {
         try await tools.run("install", ["--mode", mode, "--no-target-directory", source, vacate(path)])
     }
 
+    /// Copies a directory of this machine, without links and readable for everyone.
+    func install(directory source: String, as path: String) async throws {
+        let target = try await vacate(path)
+        try await tools.run("cp", ["--recursive", "--dereference", "--no-target-directory", source, target])
+        try await tools.run("chmod", ["--recursive", "a=rX,u+w", target])
+    }
+
     func link(_ path: String, to target: String) async throws {
         try await tools.run("ln", ["--symbolic", target, vacate(path)])
     }

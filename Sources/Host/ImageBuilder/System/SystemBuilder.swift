@@ -16,6 +16,8 @@ public struct SystemBuilder: Sendable {
     public var containerfiles: ContainerfileBuilder?
     /// Becomes `ImageInventory.recipe`.
     public var recipe: [String]?
+    /// The directories that a local hub serves: the absolute path of each, by its name in a release, such as `site`.
+    public var hubAssets: [String: String] = [:]
 
     /// - Parameters:
     ///   - agent: The absolute path of the program `corbel-agent`.
@@ -74,7 +76,7 @@ public struct SystemBuilder: Sendable {
             let setup = SystemSetup(tree: tree, contents: contents)
             let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)
             if writer.isFIPS { try await SystemHardening(tree: tree).restrictToFIPS(kernel: contents.boot?.kernel) }
-            if let hub { try await setup.installHub(from: hub) }
+            if let hub { try await setup.installHub(from: hub, assets: hubAssets) }
             if let boot = contents.boot {
                 try await makeBootable(tree, kernel: boot.kernel, with: boot.generator)
                 try await addBootLoader(to: tree, scratch: scratch)

@@ -57,11 +57,13 @@ struct SystemSetup {
         return nil
     }
 
-    /// Adds the programs and the units of a local hub, which only the agent starts.
-    func installHub(from directory: String) async throws {
+    /// Adds the programs, the assets and the units of a local hub, which only the agent starts.
+    func installHub(from directory: String, assets: [String: String]) async throws {
         for (name, test) in Self.hubPrograms {
             try await install("\(directory)/\(name)", as: "/usr/lib/corbel/hub/\(name)", testing: test)
         }
+        // `corbel serve` looks for them beside the directory of its program.
+        for (name, source) in assets { try await tree.install(directory: source, as: "/usr/lib/corbel/\(name)") }
         for file in SystemFiles.hubUnits { try await tree.write(file) }
     }
 

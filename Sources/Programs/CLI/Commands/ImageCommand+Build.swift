@@ -102,6 +102,7 @@ extension ImageCommand {
                     arguments: buildArguments.map { "\($0.key)=\($0.value)" }, environment: context.environment,
                     files: context.files, commands: SubprocessRunner.interactive)
                 builder.recipe = try await recipe(in: context)
+                if hub != nil { builder.hubAssets = try await context.hubAssets() }
                 return try await builder.build(from: from, at: context.absolute(from))
             }
         }

@@ -24,6 +24,26 @@ extension CommandContext {
         return release + (isSourceTree ? "/.build/" : "/") + name
     }
 
+    /// Returns the directories that a hub of this release serves, by their names. Warns of those that are missing.
+    func hubAssets() async throws -> [String: String] {
+        let assets = [
+            (name: "site", content: "the documentation", command: "make docs"),
+            (name: "web-libraries", content: "the console's graphs and terminals", command: "Tools/install console"),
+        ]
+        var found: [String: String] = [:]
+        for asset in assets {
+            let directory = try await builtDirectory(asset.name)
+            if try await files.exists(directory) {
+                found[asset.name] = directory
+            } else {
+                progress.event(
+                    "warning: \(directory) is missing, so the image's hub lacks \(asset.content); "
+                        + "in a source tree, run `\(asset.command)`")
+            }
+        }
+        return found
+    }
+
     /// Returns the root of this program's release or source tree: the parent of `.build`, or else of `bin`.
     private func releaseDirectory() throws -> String {
         let program = try CurrentExecutable.path()

@@ -3,12 +3,13 @@
 import re
 from pathlib import Path
 
-from corbel_dev.lab import network, systems
+from corbel_dev.lab import network, programs, systems
 from corbel_dev.lab.host import Host
 from corbel_dev.lab.lab import CLUSTER
+from corbel_dev.lab.shell import run as execute
 
 from ..scenario import Scenario
-from ..technician import FIRST_SYSTEM, NEXT_SYSTEM, Technician, create_bundles
+from ..technician import FIRST_SYSTEM, HUB_URL, NEXT_SYSTEM, Technician, create_bundles
 from .local_ui import browser, expect_start, sign_in, submit
 
 ON_REQUEST = EMPTY_HUB = True
@@ -30,6 +31,7 @@ def run(test: Scenario):
         refuse_files(user, first, forged)
         upload_across_power_cut(user, first, bundle)
         create(user, hosts)
+        expect_libraries(test)
 
         user.visit(first)
         user.import_bundle(upgrade)
@@ -100,6 +102,21 @@ def create(user: Technician, hosts: list[Host]):
     user.page.inspect("running")
     city = user.lab.site.get("/api/v1/namespaces/default/configmaps/sign")["data"]["city"]
     user.test.check("the cluster has the value of the variable", city == "Oslo", city)
+
+
+def expect_libraries(test: Scenario):
+    directory = programs.web_libraries()
+    files = sorted(str(file.relative_to(directory)) for file in directory.glob("*/*.js"))
+
+    def status(file: str) -> str:
+        options = ["--silent", "--insecure", "--output", "/dev/null", "--write-out", "%{http_code}"]
+        return execute("curl", *options, f"{HUB_URL}/assets/lib/{file}")
+
+    def serves_all():
+        missing = [file for file in files if status(file) != "200"]
+        return bool(files) and not missing, missing or ""
+
+    test.expect("the site's hub serves the console's libraries", serves_all)
 
 
 def lose(user: Technician, first: Host, survivor: Host):
