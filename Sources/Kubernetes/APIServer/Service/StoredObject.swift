@@ -11,8 +11,9 @@ import ResourceStore
 /// The metadata comes first, so that the resourceVersion can be inserted after a fixed prefix. Serving an object only
 /// copies bytes, without decoding or encoding.
 ///
-/// What clients must not receive (see `Unstructured.visible`) stands between two line feeds, and the bytes of
-/// such an object end with a third. They are white space to a JSON parser, and occur nowhere else.
+/// What clients must not receive (see `Unstructured.visible`) stands between two tabs, and the bytes of such an
+/// object end with a third. They are white space to a JSON parser, and occur nowhere else. Line feeds would break the
+/// watches of a hub of 0.1.0 on the same store, which copies the bytes into a line.
 enum StoredObject {
     /// The maximum size of an object, in bytes. The limit is that of Kubernetes: etcd accepts writes of up to 1.5
     /// MiB, keys included, and objects of the hub may have to move to a site.
@@ -29,7 +30,7 @@ enum StoredObject {
     static let depthLimit = JSONLimits().depth - 16
 
     fileprivate static let prefix = Array(#"{"metadata":{"#.utf8)
-    fileprivate static let mark = UInt8(ascii: "\n")
+    fileprivate static let mark = UInt8(ascii: "\t")
 
     /// Returns the bytes to store.
     ///
@@ -85,9 +86,9 @@ enum StoredObject {
         if let others = metadata["annotations"] {
             bytes += #","annotations":"#.utf8
             bytes += others.encoded.dropLast()
-            bytes += "\n,\(member)\n}}".utf8
+            bytes += "\t,\(member)\t}}".utf8
         } else {
-            bytes += "\n,\"annotations\":{\(member)}\n}".utf8
+            bytes += "\t,\"annotations\":{\(member)}\t}".utf8
         }
     }
 }

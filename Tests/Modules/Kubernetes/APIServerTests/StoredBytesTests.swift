@@ -29,9 +29,9 @@ struct StoredBytesTests {
         }
     }
 
-    @Test("Only clients in the process see the last change", arguments: [[:], ["a": "x\n,"], ["a": "1", "z": "2"]])
+    @Test("Only clients in the process see the last change", arguments: [[:], ["a": "\t\n,"], ["a": "1", "z": "2"]])
     func hidesLastChange(annotations: [String: String]) async throws {
-        let change = LastChange(by: "a \"b\"\n", at: Timestamp(seconds: 1))
+        let change = LastChange(by: "a\t\"b\"\n", at: Timestamp(seconds: 1))
         let (server, plain) = (try await Server(plugins: [Stamp(change: change)]), try await Server())
         var object = Unstructured(json: configMap("a", ["k": "1"]))
         object.annotations = annotations
@@ -57,6 +57,7 @@ struct StoredBytesTests {
         }
         let stored = try await server.client.get(ObjectKey(ConfigMap.groupKind, namespace: "default", name: "a"))
         #expect(stored.lastChange == change && stored.annotations.count == annotations.count + 1)
+        #expect(!stored.storedBytes.contains(UInt8(ascii: "\n")), "0.1.0 copies these bytes into a line of a watch")
     }
 
     @Test("A client that sets the last change gets a warning, and no other does")
