@@ -31,6 +31,7 @@ struct VolumeResize {
         }
         // A revert to a smaller size must not wait for the expansion that has failed.
         pending = claims.filter { $0.claim.awaitsExpansion && !$0.template.requestsLess(than: $0.claim) }.map(\.claim)
+            .filter { !LayerReadiness.isExempt($0) }
         expansions = claims.filter { $0.claim.requestsLess(than: $0.template) }.map { claim, template in
             var expansion = Unstructured(json: ["apiVersion": "v1", "kind": .string(claim.kind)])
             expansion.namespace = claim.namespace

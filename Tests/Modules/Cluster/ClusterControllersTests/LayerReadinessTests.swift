@@ -32,6 +32,27 @@ import Testing
         #expect((LayerReadiness.complaint(of: claim) != nil) == holdsUp)
     }
 
+    @Test("A StatefulSet is recreated before a volume has grown only if its claim is exempt", arguments: [true, false])
+    func resizesWithoutExemptClaim(isExempt: Bool) throws {
+        func statefulSet(_ size: JSONValue) -> Unstructured {
+            let template: JSONValue = [
+                "metadata": ["name": "data"], "spec": ["resources": ["requests": ["storage": size]]],
+            ]
+            return Unstructured(json: [
+                "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": ["namespace": "web", "name": "db"],
+                "spec": ["selector": [:], "template": [:], "volumeClaimTemplates": [template]],
+            ])
+        }
+        var claim = Unstructured(json: [
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": ["namespace": "web", "name": "data-db-0"],
+            "spec": ["resources": ["requests": ["storage": "2Gi"]]], "status": ["capacity": ["storage": "1Gi"]],
+        ])
+        if isExempt { claim.annotations = ["corbel.dev/skip-readiness": "true"] }
+        let snapshot = Snapshot([claim])
+        let resize = try #require(VolumeResize(of: statefulSet("1Gi"), to: statefulSet("2Gi"), in: snapshot))
+        #expect(resize.hasExpandedClaims == isExempt)
+    }
+
     /// The desired, existing, updated and available pods; the `Available` condition; and the expected blocker.
     private static let deployments: [(Int, Int, Int, Int, Bool, String?)] = [
         (1, 1, 1, 1, true, nil),
