@@ -95,9 +95,11 @@ struct SnapshotSeries {
         }
     }
 
-    /// The wait for the first claim whose last scheduled snapshot has failed.
+    /// The wait for the first claim whose last scheduled snapshot has failed. Without a schedule there is none, because
+    /// no later snapshot could end it.
     var failure: Wait? {
-        claims.compactMap { history(of: $0, .schedule).first }.first { $0.error != nil }.map { wait(for: $0) }
+        guard source.policy.interval != nil else { return nil }
+        return claims.compactMap { history(of: $0, .schedule).first }.first { $0.error != nil }.map { wait(for: $0) }
     }
 
     var summary: VolumeSnapshotSummary {

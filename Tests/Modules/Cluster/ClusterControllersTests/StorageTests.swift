@@ -236,6 +236,10 @@ import Testing
         finishSnapshots(["readyToUse": false, "error": ["message": "full"]], in: &world)
         world.run(rounds: 24) { $0.edgeCluster.health?.findings.first?.reason == .volumeSnapshotFailed }
         #expect(world.edgeCluster.health?.findings.first?.reason == .volumeSnapshotFailed)
+        set("volumeSnapshots", to: ["name": "data", "namespace": "shop", "selector": "app=till"], in: &world)
+        finishSnapshots(["readyToUse": false, "error": ["message": "full"]], in: &world)
+        world.run(rounds: 24)
+        #expect(world.edgeCluster.health?.findings.isEmpty == true, "the schedule is removed")
     }
 
     @Test("An update disrupts no host until its snapshots are ready, and then does not wait for them again")
