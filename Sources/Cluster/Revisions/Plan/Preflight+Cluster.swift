@@ -44,23 +44,30 @@ extension Preflight {
     }
 
     /// Returns one finding for each workload or node that is not ready. Those of the layers that the update changes
-    /// are no risk to it, and a revert is there to remove them.
+    /// are no risk to it, and a revert is there to remove them. The exception is the pod network, which the update's
+    /// hosts need before it reaches the layers.
     private static func faults(of cluster: EdgeCluster, _ plan: UpdatePlan) -> [Finding] {
-        let changed = Set(plan.diff.changedLayers.map { $0.name })
+        let changed = plan.diff.changedLayers
         let isRevert = cluster.revertApproval?.revision == plan.toRevision
         let problems = (cluster.health?.findings ?? []).filter {
             unhealthyReasons.map(Optional.some).contains($0.reason)
         }
         return Fault.all(in: problems).compactMap { fault in
-            guard let layer = fault.layer, changed.contains(layer) else {
+            guard let layer = changed.first(where: { $0.name == fault.layer }) else {
                 return Finding(
                     .risks, .clusterUnhealthy, message: fault.message,
                     remedy: "fix this first, unless the update fixes it")
             }
+            if layer.type == .cni, plan.diff.hostImpact.interruptsHosts {
+                return Finding(
+                    .risks, .clusterUnhealthy, message: fault.message,
+                    remedy: "first fix this with a change of only the layer \(layer.name): hosts are updated before "
+                        + "the layers, and need the pod network")
+            }
             if isRevert { return nil }
             return Finding(
                 .warns, .clusterUnhealthy, message: fault.message,
-                remedy: "the update changes the layer \(layer), and completes only if that fixes this")
+                remedy: "the update changes the layer \(layer.name), and completes only if that fixes this")
         }
     }
 

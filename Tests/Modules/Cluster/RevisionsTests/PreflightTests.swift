@@ -16,6 +16,8 @@ struct PreflightTests {
         var updates: [ClusterUpdate] = []
         var workers = ["w1"]
         var isPatch = false
+        /// Whether the change also has another version of the pod network.
+        var changesNetwork = false
         /// Whether the change is another version of Kubernetes, and no other system.
         var isUpgrade = false
         /// Whether the cluster does not exist yet.
@@ -55,6 +57,7 @@ struct PreflightTests {
         var preflight: Preflight {
             let old = RevisionFixture().revision
             var new = RevisionFixture().with { fixture in
+                if changesNetwork { fixture["cni"].packVersion = "1.18.5" }
                 if isPatch {
                     fixture["metallb"].packVersion = "0.16.0"
                 } else if isUpgrade {
@@ -341,6 +344,19 @@ struct PreflightTests {
             $0.cluster.spec["paused"] = true
         }
         #expect(layers == ["!ClusterPaused"], "a paused cluster also blocks a change of layers")
+    }
+
+    @Test("A broken pod network is a risk to an update that reaches its layer only after the hosts")
+    func reportsBrokenPodNetwork() {
+        for changesHosts in [true, false] {
+            var site = Site()
+            site.isPatch = !changesHosts
+            site.changesNetwork = true
+            site.cluster.json["status", "health", "reasons"] = [
+                ["level": "Yellow", "reason": "LayerNotReady", "message": "as reported", "layer": "cni"]
+            ]
+            #expect(site.preflight.findings.map { $0.severity } == [changesHosts ? .risks : .warns])
+        }
     }
 
     @Test("A version that failed on a host is reported there, unless the cluster caused the failure")
