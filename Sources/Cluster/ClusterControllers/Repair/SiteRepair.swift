@@ -13,7 +13,7 @@ import Revisions
 ///     is older than a repair                               Superseded, or the site would start with it
 ///     is a repair, and hosts remain                        Progressing
 ///     fails on a host, or changes Kubernetes' version      Halted
-///     is on all hosts, and has not helped                  Halted
+///     is on all hosts, and has not helped for 2 minutes    Halted
 public struct SiteRepair {
     private static let author = "site-repair"
 
@@ -44,6 +44,7 @@ public struct SiteRepair {
             let wait: Wait?
             if update.name == repair?.name {
                 (wait, assignment) = run(update, &status)
+                if let left = recoveryTime(after: update) { decision.requeue(after: left) }
             } else {
                 wait = hold(update, for: repair, &status)
             }
@@ -100,6 +101,7 @@ public struct SiteRepair {
             return (outage.wait(), nil)
         }
         status.start(now: now)
+        if remaining.isEmpty { return (awaitingKubernetes(update), nil) }
         guard let next = remaining.first(where: { $0.isTrue(.reachable) && !$0.isInMaintenance }) else {
             return (awaitingReturn(of: remaining), nil)
         }
@@ -122,8 +124,17 @@ public struct SiteRepair {
                 return (.kubernetesRefused, message)
             }
         }
-        guard remaining.isEmpty else { return nil }
+        guard remaining.isEmpty, recoveryTime(after: update) == nil else { return nil }
         return (.hostFailed, "the update changes nothing more on the control plane, and Kubernetes is still down")
+    }
+
+    /// Returns how long Kubernetes may still take to return after the last repaired host; `nil` once that time is up.
+    ///
+    /// A host does not wait for Kubernetes. For example, a full etcd accepts writes only after every member has the
+    /// larger quota, and an agent has then disarmed the alarm.
+    private func recoveryTime(after update: ClusterUpdate) -> Duration? {
+        let end = outage.hosts.compactMap { $0.repairReport(on: update.taskID)?.since }.max()
+        return end.map { $0 + Defaults.outageThreshold - now }.flatMap { $0 > .zero ? $0 : nil }
     }
 
     /// The impact on what the host reports that it runs; the plan's for a host that does not report.
@@ -181,6 +192,12 @@ public struct SiteRepair {
         return Wait(
             .repairing, "the remaining control-plane hosts are unreachable or in maintenance: \(names)",
             on: hosts.first?.key, unblockedBy: "one of them is back, or the cluster is restored from a snapshot")
+    }
+
+    private func awaitingKubernetes(_ update: ClusterUpdate) -> Wait {
+        Wait(
+            .repairing, "all control-plane hosts have the change, and Kubernetes has not returned yet", on: update.key,
+            unblockedBy: "an API server is ready again, or the repair halts because it has not helped")
     }
 
     private func awaitingSite(_ update: ClusterUpdate) -> Wait {

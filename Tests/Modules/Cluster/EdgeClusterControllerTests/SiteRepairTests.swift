@@ -53,7 +53,10 @@ struct SiteRepairTests {
             #expect(world.repairedHosts == [host])
             world.reportRepair(.done, on: host)
         }
-        #expect(world.repairedHosts == [] && world.updatePhases == [.halted])
+        let end = world.now
+        #expect(world.repairedHosts == [] && world.updatePhases == [.progressing], "Kubernetes needs time to return")
+        world.run(rounds: 60) { $0.updatePhases == [.halted] }
+        #expect(world.updatePhases == [.halted] && (.seconds(90) ... .seconds(130)).contains(world.now - end))
         #expect(world.hub.snapshot.list(HostMachine.self).isEmpty)
     }
 
@@ -117,9 +120,10 @@ extension TestWorld {
 
     /// Reports on the assigned task, as the agent of a host does while Kubernetes stays down.
     fileprivate mutating func reportRepair(_ phase: HostTaskStatus.Phase, on name: String) {
+        let now = now
         hub.change(EdgeHost.self, name) { host in
             guard let task = host.assignedTask else { return }
-            host.repairStatus = HostTaskStatus(id: task.id, phase: phase)
+            host.repairStatus = HostTaskStatus(id: task.id, phase: phase, since: now)
             if phase == .done { host.outage?.running = task.target }
         }
         run(rounds: 2)
