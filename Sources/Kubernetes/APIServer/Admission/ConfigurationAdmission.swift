@@ -7,9 +7,14 @@ struct ConfigurationAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
         var object = request.object
-        if let texts = object.json["stringData"]?.objectValue {
-            let data = (object.json["data"]?.objectValue ?? [:]).merging(texts) { _, old, text in
-                text.stringValue.map { JSONValue.string(Base64.encode(Array($0.utf8))) } ?? old
+        // A field that is not an object stays as it is, for the schema to refuse.
+        if let texts = object.json["stringData"]?.objectValue, let entries = (object.json["data"] ?? [:]).objectValue {
+            if let key = texts.first(where: { $0.value.stringValue == nil && $0.value != .null })?.key {
+                let problem = FieldError(.typeInvalid, "stringData[\(key)]", "must be a string: put it in quotes")
+                throw StatusError.invalid(object.groupKind, object.name, [problem])
+            }
+            let data = entries.merging(texts) { _, _, text in
+                .string(Base64.encode(Array((text.stringValue ?? "").utf8)))
             }
             object.json["data"] = data.isEmpty ? nil : .object(data)
             object.json["stringData"] = nil

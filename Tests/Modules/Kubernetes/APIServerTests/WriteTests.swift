@@ -436,6 +436,23 @@ struct WriteTests {
         }
     }
 
+    @Test(
+        "An entry of stringData that is not a string is refused, and its value is not repeated",
+        arguments: [4711, 47.11, true, ["4711"], ["pin": "4711"]] as [JSONValue])
+    func refusesOtherTypesInStringData(value: JSONValue) async throws {
+        let server = try await Server()
+        let entries: JSONValue = ["user": "ada", "pin": value]
+        let created = await server.send("POST", Server.secrets, ["metadata": ["name": "s"], "stringData": entries])
+        #expect((created.status, created.causes) == (422, ["stringData[pin]"]))
+        #expect(!created.message.contains("47"))
+
+        let old: JSONValue = ["metadata": ["name": "t"], "stringData": ["pin": "old"]]
+        #expect(await server.send("POST", Server.secrets, old).status == 201)
+        let merge = "application/merge-patch+json"
+        let changed = await server.send("PATCH", Server.secrets + "/t", ["stringData": entries], type: merge)
+        #expect((changed.status, changed.causes) == (422, ["stringData[pin]"]))
+    }
+
     @Test("A Secret's stringData becomes data; invalid base64 and changes to immutable data are rejected")
     func convertsStringData() async throws {
         let server = try await Server()
@@ -460,5 +477,9 @@ struct WriteTests {
         let rejected = await server.send("POST", secrets, bad)
         #expect((rejected.status, rejected.causes) == (422, ["data[b]"]))
         #expect(!rejected.message.contains("%"))
+        bad["data"] = ["AQI="]
+        #expect(await server.send("POST", secrets, bad).causes == ["data"])
+        bad["data"] = .null
+        #expect(await server.send("POST", secrets, bad).json["data"] == ["a": "dGV4dA=="])
     }
 }
