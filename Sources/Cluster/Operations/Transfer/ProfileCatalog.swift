@@ -21,6 +21,11 @@ struct ProfileCatalog {
         let named = profiles.filter { $0.profileName == parts.first || $0.name == parts.first }
         let matching = named.filter { parts.count < 2 || $0.version == parts[1] }
         if matching.count == 1 { return matching[0] }
+        if Set(matching.map(\.version)).count == 1 {
+            throw UserFacingError(
+                "\(text): the ClusterProfiles \(matching.map(\.name).joined(separator: ", ")) are the same version",
+                hint: "keep the first, which clusters use, and delete the others or change their spec.version")
+        }
         guard let first = named.first else {
             throw UserFacingError(
                 "there is no profile \"\(text)\" in the namespace \(namespace)",

@@ -27,7 +27,7 @@ struct HubAdmissionTests {
             plugins: [
                 ClusterAdmission(), HostNameAdmission(),
                 RestoredAdmission(client: reader),
-                ReportAdmission(client: reader), EndpointAdmission(client: reader), ProfileAdmission(),
+                ReportAdmission(client: reader), EndpointAdmission(client: reader), ProfileAdmission(client: reader),
                 HostDeletionAdmission(client: reader, time: clock), ProjectAdmission(client: reader),
                 OpenUpdateAdmission(client: reader),
             ], store: store, clock: clock, random: random)
@@ -303,6 +303,41 @@ struct HubAdmissionTests {
         ]
         let error = await #expect(throws: StatusError.self) { try await hub.create(profile, by: "test") }
         #expect(error?.causes.map(\.field) == ["spec.variables[0].name"])
+    }
+
+    @Test("Two objects cannot be the same version of a profile")
+    func refusesSecondProfileOfVersion() async throws {
+        let user = server.client(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]))
+        func profile(_ name: String, of sharedName: String?, _ version: String) -> ClusterProfile {
+            var profile = ClusterProfile(namespace: "default", name: name)
+            profile.spec = [
+                "type": "add-on",
+                "layers": [["name": "web", "type": "addon", "pack": ["name": "a", "version": "1.0.0"]]],
+            ]
+            profile.sharedName = sharedName
+            profile.version = version
+            return profile
+        }
+        _ = try await user.create(profile("first", of: "web", "1.0.0"), by: "test")
+        for (name, sharedName) in [("copy", "web"), ("web", nil), ("web", "other"), ("copy", "first")] {
+            let copy = profile(name, of: sharedName, "1.0.0")
+            let error = await #expect(throws: StatusError.self) { try await user.create(copy, by: "test") }
+            #expect(error?.causes.map(\.field) == ["spec.version"])
+            #expect(error?.message.contains("the ClusterProfile first") == true)
+        }
+        var next = try await user.create(profile("next", of: "web", "1.1.0"), by: "test")
+        next.version = "1.0.0"
+        await #expect(throws: StatusError.self) { try await user.update(next, by: "test") }
+
+        // An earlier release has accepted this one.
+        var stored = try await unchecked.create(profile("stored", of: "web", "1.0.0"), by: "test")
+        stored.summary = "still editable"
+        _ = try await user.update(stored, by: "test")
+
+        var shared = profile("shared", of: "dns", "1.0.0")
+        shared.annotations[Sharing.annotation] = "platform"
+        _ = try await hub.create(shared, by: "test")
+        _ = try await user.create(profile("own", of: "dns", "1.0.0"), by: "test")
     }
 
     @Test("A profile that breaks a newer rule can still be annotated and deleted")
