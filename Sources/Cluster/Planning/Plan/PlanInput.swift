@@ -148,7 +148,7 @@ struct PlanInput: Sendable {
         }
         throw UserFacingError(
             "\(cluster.name) cannot be planned", problems: problems,
-            hint: (problems.contains { $0.contains("the variable is required") }
+            hint: (problems.contains { $0.contains("the variable is required and has no default") }
                 ? "set each variable in spec.variables, or with --set NAME=VALUE" : "correct these problems")
                 + "; nothing was changed")
     }

@@ -23,7 +23,7 @@ struct BackupsPage: Page {
 
     var title: String { "Backups" }
     var section: Section? { .backups }
-    var subtitle: String { "A backup has the hub's objects, keys and registry, encrypted. It has no audit log." }
+    var subtitle: String { "A backup has the hub's objects, keys, registry and audit log, encrypted." }
     var status: DisplayStatus? { backups.status(at: now) }
     var isLive: Bool { true }
 

@@ -21,7 +21,7 @@ extension CommandContext {
         guard !manifests.isEmpty else {
             throw UserFacingError(
                 "\(paths.joined(separator: ", ")): there are no objects",
-                hint: "pass a YAML or JSON file, a directory or -")
+                hint: "pass a YAML or JSON file, a directory that has such files, or -")
         }
         return manifests
     }

@@ -28,7 +28,8 @@ struct LayersTab {
             let text = "The hub has not resolved the cluster's profiles. The overview shows what it is waiting for."
             return HTML.card { HTML.emptyState("No layers yet", text, icon: .layers) }
         }
-        let note = cluster.object.runsDesiredRevision ? "" : " An update to other layers is not complete."
+        let isUpdating = cluster.object.currentRevision != nil && !cluster.object.runsDesiredRevision
+        let note = isUpdating ? " An update to other layers is not complete." : ""
         return HTML.card("Layers", subtitle: "Revision `\(revision.name)`." + note) {
             LayerStack(layers: revision.layers.map(layer)).html
         }
