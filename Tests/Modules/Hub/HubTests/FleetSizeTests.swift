@@ -108,9 +108,10 @@ struct FleetSizeTests {
     /// Returns what users and hosts commonly ask about the site `shop-1`.
     private static func requests(token: String) throws -> [APIRequest] {
         let label = "labelSelector=\(WellKnown.clusterName)=shop-1"
-        let signingRequest = try SigningRequest(CertificateSubject(commonName: "any"), key: PrivateKey())
-        func registration(with token: String) -> APIRequest {
-            request(
+        // Each has a new key: a host that registers again causes a write only if the clock has reached another second.
+        func registration(with token: String) throws -> APIRequest {
+            let signingRequest = try SigningRequest(CertificateSubject(commonName: "any"), key: PrivateKey())
+            return request(
                 "POST /registration/v1alpha1/hosts",
                 ["name": "new", "token": .string(token), "signingRequest": .string(signingRequest.pem.text)])
         }
@@ -130,7 +131,7 @@ struct FleetSizeTests {
                 "PATCH \(api)/edgehosts/shop-1-a?dryRun=All",
                 ["spec": ["signingRequestDigest": .string(String(repeating: "e", count: 64))]]),
             request("DELETE \(api)/etcdsnapshots/shop-1.daily?dryRun=All"), request(plan, ["name": "shop-1"]),
-            registration(with: token), registration(with: RegistrationSecret(from: SystemRandom()).text),
+            try registration(with: token), try registration(with: RegistrationSecret(from: SystemRandom()).text),
         ]
     }
 
@@ -178,6 +179,7 @@ struct FleetSizeTests {
             let large = try await reads(sites: 1000, in: directory + "/large")
             for (few, many) in zip(small, large) { #expect(few == many) }
             #expect(small.dropLast().allSatisfy { $0.hasPrefix("20") && !$0.hasSuffix(": 0") }, "\(small)")
+            #expect(small.last?.hasPrefix("401") == true, "\(small)")
         }
     }
 
