@@ -42,8 +42,6 @@ spec:
             # FRR is only for BGP.
             speaker:
               frr: {enabled: false}
-              # The hosts are all in the control plane, which Kubernetes excludes from load balancers.
-              ignoreExcludeLB: true
       manifests:
         - name: addresses
           content: |

@@ -60,6 +60,7 @@ public struct MachineReconciler: Reconciler {
         guard !scope.isPaused(machine) else {
             // A pause must not keep traffic from a node that has recovered.
             if let node = scope.node(ofHost: machine.hostName), node.isReady {
+                decision.update(node.deferringLoadBalancers(in: snapshot, now: now), from: node)
                 reportNetwork(of: node, in: snapshot, now: now, &decision)
             }
             return decision.outcome
@@ -76,7 +77,7 @@ public struct MachineReconciler: Reconciler {
         MachineStatus(view, scope, now).write(into: &status)
         decision.updateStatus(status, from: machine)
         guard let node = view.node else { return decision.outcome }
-        decision.update(initialized(node, view, scope), from: node)
+        decision.update(initialized(node, view, scope).deferringLoadBalancers(in: snapshot, now: now), from: node)
         reportNetwork(of: node, in: snapshot, now: now, &decision)
         return decision.outcome
     }
@@ -84,8 +85,10 @@ public struct MachineReconciler: Reconciler {
     private func reportNetwork(of node: Node, in snapshot: Snapshot, now: Timestamp, _ decision: inout Decision) {
         let reported = node.reportingNetwork(in: snapshot, now: now)
         decision.updateStatus(reported, from: node)
-        // The condition depends on other nodes, which do not wake this machine.
-        if node.awaitsNetwork || node.isReady && reported.isStartingNetwork { decision.requeue(after: .seconds(10)) }
+        // The condition and the exclusion from load balancers depend on other nodes, which do not wake this machine.
+        if node.awaitsNetwork || node.isReady && (reported.isStartingNetwork || node.defersLoadBalancers) {
+            decision.requeue(after: .seconds(10))
+        }
     }
 
     /// Returns `node` with the settings of its pool, and without the `uninitialized` taint that it registered with.

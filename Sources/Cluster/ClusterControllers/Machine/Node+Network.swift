@@ -34,6 +34,38 @@ extension Node {
         return node
     }
 
+    /// The Kubernetes label, with any value, of a node that load balancers must not send traffic to.
+    static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+
+    /// Whether Corbel keeps load balancers from the node, because it has just started or is not Ready.
+    var defersLoadBalancers: Bool { labels[Self.exclusionLabel] == Self.deferralValue }
+
+    /// Tells Corbel's exclusion from kubeadm's and from a user's.
+    private static let deferralValue = "corbel-node-starting"
+    /// Cilium has taken up to 17 seconds on overloaded hosts.
+    private static let dataPathDelay = Duration.seconds(30)
+
+    /// Returns the Node excluded from load balancers, from when it is not Ready until it has been Ready for 30 seconds
+    /// and has its pod network, but only while another node can take the traffic.
+    ///
+    /// The condition `NetworkUnavailable` is not enough: Cilium clears it as soon as its agent is ready, and only then
+    /// compiles the programs that route Services.
+    func deferringLoadBalancers(in snapshot: Snapshot, now: Timestamp) -> Node {
+        let label = Self.exclusionLabel
+        guard labels[label] == nil || defersLoadBalancers else { return self }
+        let hasJustStarted = now - (condition(.ready)?.lastTransitionTime ?? now) < Self.dataPathDelay
+        let isStarting = !isReady || defersLoadBalancers && (hasJustStarted || isStartingNetwork)
+        let isDeferred =
+            isStarting
+            && snapshot.list(Node.self).contains {
+                $0.isReady && !$0.isUnschedulable && !$0.isTrue(.networkUnavailable) && $0.labels[label] == nil
+            }
+        guard isDeferred != defersLoadBalancers else { return self }
+        var node = self
+        node.labels[label] = isDeferred ? Self.deferralValue : nil
+        return node
+    }
+
     private func hasUnreadyNetworkAgent(in snapshot: Snapshot) -> Bool {
         snapshot.list(Pod.self).contains { $0.isNetworkAgent(of: name) && !$0.isReady && !$0.isFinished }
     }

@@ -46,14 +46,14 @@ struct NodePropagation {
     /// kubeadm excludes all control-plane nodes from load balancers, so MetalLB would announce nothing at a site
     /// without workers. Its label has no value. One that has a value, or that the pool sets, is the user's and stays.
     private func setLoadBalancerExclusion(of node: inout Node) {
-        let label = "node.kubernetes.io/exclude-from-external-load-balancers"
+        let label = Node.exclusionLabel
         guard pool.role == .controlPlane, pool.witness != node.name, pool.labels[label] == nil else { return }
         let runsWorkloads = !node.taints.map(Self.identity).contains(Self.controlPlaneTaint)
         if runsWorkloads, node.labels[label] == "" {
             node.labels[label] = nil
             node.annotations[Annotation.servesLoadBalancers] = "true"
         } else if !runsWorkloads, node.annotation(Annotation.servesLoadBalancers) != nil {
-            node.labels[label] = node.labels[label] ?? ""
+            if node.labels[label] == nil || node.defersLoadBalancers { node.labels[label] = "" }
             node.annotations[Annotation.servesLoadBalancers] = nil
         }
     }

@@ -25,6 +25,47 @@ struct NodeNetworkTests {
         #expect(node.reportingNetwork(in: snapshot, now: now).condition(.networkUnavailable) == nil)
     }
 
+    @Test("A node that has started gets no traffic for 30 seconds, even if Cilium has cleared the condition")
+    func defersLoadBalancers() throws {
+        let label = Node.exclusionLabel
+        var world = TestWorld.running()
+        let now = world.now
+        world.site.change(Node.self, "b") { $0.set(Self.booting, now: now) }
+        var node = try #require(world.site.get(Node.self, "b"))
+        func isExcluded(after seconds: Int) -> Bool {
+            node.deferringLoadBalancers(in: world.site.snapshot, now: now + .seconds(seconds)).labels[label] != nil
+        }
+        node = node.deferringLoadBalancers(in: world.site.snapshot, now: now)
+        #expect(isExcluded(after: 600))
+        node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: now)
+        node.set(Condition(.networkUnavailable, .isTrue, reason: .podNetworkStarting), now: now)
+        #expect(isExcluded(after: 60))
+        node.set(Condition(.networkUnavailable, .isFalse, reason: "CiliumIsUp"), now: now)
+        #expect(isExcluded(after: 29))
+        #expect(!isExcluded(after: 30))
+
+        // No other node can take the traffic.
+        world.site.change(Node.self, "a") { $0.labels[label] = "" }
+        world.site.change(Node.self, "c") { $0.json["spec", "unschedulable"] = true }
+        #expect(!isExcluded(after: 0))
+
+        for value in ["", "true"] {
+            node.labels[label] = value
+            #expect(isExcluded(after: 600))
+        }
+    }
+
+    @Test("The site excludes a host from load balancers while it is off, and includes it again afterwards")
+    func includesNodeAgain() {
+        var world = TestWorld.running(workers: ["w"])
+        world.powerOff("w")
+        world.run(rounds: 20)
+        #expect(world.site.get(Node.self, "w")?.defersLoadBalancers == true)
+        world.powerOn("w")
+        world.run(rounds: 40)
+        #expect(world.site.get(Node.self, "w")?.defersLoadBalancers == false)
+    }
+
     @Test("It stays if the pod network has set it")
     func keepsForeignCondition() throws {
         let world = TestWorld.running()
