@@ -26,5 +26,7 @@ spec:
                 preStop:
                   sleep: {seconds: 5}
             podDisruptionBudget: {enabled: true, maxUnavailable: 1}
+            # Traefik passes this probe before it has loaded the routes, and responds with 404 until then.
+            readinessProbe: {initialDelaySeconds: 10}
             # Traefik would contact its vendor every day.
             global: {checkNewVersion: false}
