@@ -139,7 +139,9 @@ struct SharedRehearsalTests {
     private func verdict(on change: ProposedChange) throws -> [String] {
         let rehearsal = try Rehearsal(of: change)
         let trials = rehearsal.scenarios.map { Forecast.Trial(scenario: $0, run: rehearsal.run($0)) }
-        let record = Forecast(of: change, runs: [rehearsal.run(1)], trials: trials).record
+        // One run decides a race between replicas and the rollout by chance. A real forecast has several.
+        let runs = (1...Rehearsal.runs).map(rehearsal.run)
+        let record = Forecast(of: change, runs: runs, trials: trials).record
         return ["\(record.isSafe == true) \(record.ending?.rawValue ?? "")"] + record.hosts.map(\.name)
             + record.workloads.map { "\($0.name) \($0.stayReady) \($0.isDown)" }
             + record.faultScenarios.map {
