@@ -31,7 +31,11 @@ public struct SimulationResult: Sendable, Hashable {
 extension SimulatedWorld {
     var outcome: [String] {
         sites.flatMap { site in
-            let updates = site.apiServer.snapshot.list(ClusterUpdate.self).map { "\($0.name) \($0.phase.rawValue)" }
+            let updates = site.apiServer.snapshot.list(ClusterUpdate.self).map { update in
+                // A restored hub derives its epoch from the time, on which an outcome must not depend.
+                let parts = update.name.split(separator: "-").map { $0.count == 9 && Int($0) != nil ? "restored" : $0 }
+                return "\(parts.joined(separator: "-")) \(update.phase.rawValue)"
+            }
             let hosts = site.apiServer.snapshot.list(HostMachine.self).map { host in
                 // The suffix of a successor's name depends on the time, which an outcome must not.
                 let name = EdgeCluster.position(of: host.hostName)

@@ -42,7 +42,9 @@ extension SimulatedWorld {
     mutating func cutPower(_ host: Int) {
         guard machines[host].power != .off else { return }
         interruptAction(on: host)
-        if machines[host].power == .starting, let (write, before) = machines[host].bootWrite, rng.bool(probability: 0.5)
+        // On a slow disk, the boot loader is always still writing.
+        if machines[host].power == .starting, let (write, before) = machines[host].bootWrite,
+            rng.bool(probability: 0.5) || now < machines[host].diskIsSlowUntil
         {
             machines[host].disk.blocks = before
             machines[host].disk.apply(write, isTorn: true)
