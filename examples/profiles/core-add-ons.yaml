@@ -42,6 +42,10 @@ spec:
             # FRR is only for BGP.
             speaker:
               frr: {enabled: false}
+              # Without a request, it fails its liveness probe while its host is busy.
+              resources: {requests: {cpu: 50m, memory: 64Mi}}
+            controller:
+              resources: {requests: {cpu: 20m, memory: 32Mi}}
       manifests:
         - name: addresses
           content: |

@@ -26,6 +26,8 @@ spec:
                 preStop:
                   sleep: {seconds: 5}
             podDisruptionBudget: {enabled: true, maxUnavailable: 1}
+            # The chart requests no CPU, so Traefik would stop responding while its host is busy.
+            resources: {requests: {cpu: 100m, memory: 64Mi}}
             # Traefik passes this probe before it has loaded the routes, and responds with 404 until then.
             readinessProbe: {initialDelaySeconds: 10}
             # Traefik would contact its vendor every day.
