@@ -24,7 +24,7 @@ spec:
               # Requests keep arriving until every node has seen that a pod is terminating.
               lifecycle:
                 preStop:
-                  sleep: {seconds: 5}
+                  sleep: {seconds: 15}
             podDisruptionBudget: {enabled: true, maxUnavailable: 1}
             # The chart requests no CPU, so Traefik would stop responding while its host is busy.
             resources: {requests: {cpu: 100m, memory: 64Mi}}

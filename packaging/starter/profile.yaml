@@ -103,7 +103,7 @@ spec:
               replicas: 2
               lifecycle:
                 preStop:
-                  sleep: {seconds: 5}
+                  sleep: {seconds: 15}
             podDisruptionBudget: {enabled: true, maxUnavailable: 1}
             # The chart requests no CPU, so Traefik would stop responding while its host is busy.
             resources: {requests: {cpu: 100m, memory: 64Mi}}
