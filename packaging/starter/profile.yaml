@@ -71,7 +71,7 @@ spec:
             frrk8s: {enabled: false}
             speaker:
               frr: {enabled: false}
-              # Without a request, it fails its liveness probe while its host is busy.
+              # As a BestEffort pod, the speaker would fail its liveness probe while its host is busy.
               resources: {requests: {cpu: 50m, memory: 64Mi}}
             controller:
               resources: {requests: {cpu: 20m, memory: 32Mi}}
