@@ -42,19 +42,21 @@ extension Node {
 
     /// Tells Corbel's exclusion from kubeadm's and from a user's.
     private static let deferralValue = "corbel-node-starting"
-    /// Cilium has taken up to 17 seconds on overloaded hosts.
-    private static let dataPathDelay = Duration.seconds(30)
 
-    /// Returns the Node excluded from load balancers, from when it is not Ready until it has been Ready for 30 seconds
-    /// and has its pod network, but only while another node can take the traffic.
+    /// Returns the Node excluded from load balancers, from when it is not Ready until its pod network works, but only
+    /// while another node can take the traffic.
     ///
     /// The condition `NetworkUnavailable` is not enough: Cilium clears it as soon as its agent is ready, and only then
-    /// compiles the programs that route Services.
+    /// compiles the programs that route Services. That has taken a minute on overloaded hosts. A ready pod shows that
+    /// it is almost done. A node without one waits longer, which costs nothing, since it has no endpoints.
     func deferringLoadBalancers(in snapshot: Snapshot, now: Timestamp) -> Node {
         let label = Self.exclusionLabel
         guard labels[label] == nil || defersLoadBalancers else { return self }
-        let hasJustStarted = now - (condition(.ready)?.lastTransitionTime ?? now) < Self.dataPathDelay
-        let isStarting = !isReady || defersLoadBalancers && (hasJustStarted || isStartingNetwork)
+        let timeReady = now - (condition(.ready)?.lastTransitionTime ?? now)
+        let isStarting =
+            !isReady
+            || defersLoadBalancers
+                && (isStartingNetwork || timeReady < .seconds(hasReadyPodOnPodNetwork(in: snapshot) ? 30 : 120))
         let isDeferred =
             isStarting
             && snapshot.list(Node.self).contains {
@@ -64,6 +66,10 @@ extension Node {
         var node = self
         node.labels[label] = isDeferred ? Self.deferralValue : nil
         return node
+    }
+
+    private func hasReadyPodOnPodNetwork(in snapshot: Snapshot) -> Bool {
+        snapshot.list(Pod.self).contains { $0.nodeName == name && $0.isReady && $0.spec["hostNetwork"] != true }
     }
 
     private func hasUnreadyNetworkAgent(in snapshot: Snapshot) -> Bool {

@@ -25,7 +25,7 @@ struct NodeNetworkTests {
         #expect(node.reportingNetwork(in: snapshot, now: now).condition(.networkUnavailable) == nil)
     }
 
-    @Test("A node that has started gets no traffic for 30 seconds, even if Cilium has cleared the condition")
+    @Test("A node that has started gets no traffic for a while, even if Cilium has cleared the condition")
     func defersLoadBalancers() throws {
         let label = Node.exclusionLabel
         var world = TestWorld.running()
@@ -39,10 +39,22 @@ struct NodeNetworkTests {
         #expect(isExcluded(after: 600))
         node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: now)
         node.set(Condition(.networkUnavailable, .isTrue, reason: .podNetworkStarting), now: now)
-        #expect(isExcluded(after: 60))
+        #expect(isExcluded(after: 200))
         node.set(Condition(.networkUnavailable, .isFalse, reason: "CiliumIsUp"), now: now)
-        #expect(isExcluded(after: 29))
-        #expect(!isExcluded(after: 30))
+        #expect(isExcluded(after: 119))
+        #expect(!isExcluded(after: 120))
+
+        // Only a ready pod on this node's pod network shortens the wait.
+        for (host, usesHostNetwork, isReady, shortens) in [
+            ("a", false, true, false), ("b", true, true, false), ("b", false, false, false), ("b", false, true, true),
+        ] {
+            var pod = Pod(namespace: "default", name: "web-\(host)-\(usesHostNetwork)-\(isReady)")
+            pod.spec = ["nodeName": .string(host), "hostNetwork": .bool(usesHostNetwork)]
+            pod.set(Condition(.ready, Condition.Status(isReady), reason: "Probed"), now: now)
+            world.site.put(pod)
+            #expect(isExcluded(after: 29))
+            #expect(isExcluded(after: 30) != shortens)
+        }
 
         // No other node can take the traffic.
         world.site.change(Node.self, "a") { $0.labels[label] = "" }
