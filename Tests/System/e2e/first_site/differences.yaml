@@ -10,7 +10,7 @@
 
 # The components that CONTENT/versions.json may give another version, since the default cannot be built without Go's
 # module proxy.
-versions: [coredns, etcd-tools]
+versions: [coredns]
 
 # The files that a host has besides those of its OS image, its name and its address.
 files:

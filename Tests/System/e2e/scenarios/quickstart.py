@@ -48,6 +48,7 @@ def run(test: Scenario):
         create_cluster(test, root)
         check_application(test, root)
         check_hosts(test)
+        check_requests(test)
         check_pod_security(test, root)
         follow_next_guides(test, root)
         check_bundle(test, root)
@@ -94,6 +95,14 @@ def check_hosts(test: Scenario):
     test.check("the nodes run the default versions", found == 3 * [wanted], found)
     for host in test.lab.hosts.values():
         ports.check(test, host.name, host.run(*ports.COMMAND))
+
+
+def check_requests(test: Scenario):
+    """`reference-site` shows why: a BestEffort pod stops responding while its host is busy with an update."""
+    for name in ("traefik", "metallb"):
+        pods = test.lab.site.items(f"/api/v1/pods?labelSelector=app.kubernetes.io/name={name}")
+        classes = {field(pod, "status", "qosClass") for pod in pods}
+        test.check(f"the pods of {name} request resources", classes == {"Burstable"}, classes)
 
 
 def check_pod_security(test: Scenario, root: Operator):
