@@ -48,7 +48,8 @@ extension Node {
     ///
     /// The condition `NetworkUnavailable` is not enough: Cilium clears it as soon as its agent is ready, and only then
     /// compiles the programs that route Services. That has taken a minute on overloaded hosts. A ready pod shows that
-    /// it is almost done. A node without one waits longer, which costs nothing, since it has no endpoints.
+    /// it is almost done, so the node waits 30 seconds with one and two minutes without. The longer wait delays only
+    /// a Service with `externalTrafficPolicy: Local` whose pods use this host's network.
     func deferringLoadBalancers(in snapshot: Snapshot, now: Timestamp) -> Node {
         let label = Self.exclusionLabel
         guard labels[label] == nil || defersLoadBalancers else { return self }
