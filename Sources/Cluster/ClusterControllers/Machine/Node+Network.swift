@@ -15,7 +15,7 @@ extension Node {
     /// while another node can take both the traffic and that operator.
     func reportingNetwork(in snapshot: Snapshot, now: Timestamp) -> Node {
         // The agent of a secondary network may keep failing on a node that works.
-        let hasJustStarted = now - (condition(.ready)?.lastTransitionTime ?? now) < .seconds(300)
+        let hasJustStarted = hasBecomeReady(within: .seconds(300), now: now)
         let lacksNetwork = !isReady || isStartingNetwork && hasJustStarted && hasUnreadyNetworkAgent(in: snapshot)
         let isUnavailable =
             lacksNetwork
@@ -53,11 +53,9 @@ extension Node {
     func deferringLoadBalancers(in snapshot: Snapshot, now: Timestamp) -> Node {
         let label = Self.exclusionLabel
         guard labels[label] == nil || defersLoadBalancers else { return self }
-        let timeReady = now - (condition(.ready)?.lastTransitionTime ?? now)
+        var delay: Duration { .seconds(hasReadyPodOnPodNetwork(in: snapshot) ? 30 : 120) }
         let isStarting =
-            !isReady
-            || defersLoadBalancers
-                && (isStartingNetwork || timeReady < .seconds(hasReadyPodOnPodNetwork(in: snapshot) ? 30 : 120))
+            !isReady || defersLoadBalancers && (isStartingNetwork || hasBecomeReady(within: delay, now: now))
         let isDeferred =
             isStarting
             && snapshot.list(Node.self).contains {
@@ -67,6 +65,11 @@ extension Node {
         var node = self
         node.labels[label] = isDeferred ? Self.deferralValue : nil
         return node
+    }
+
+    /// kubelet keeps the time that it has reported, even if the host's clock was hours ahead when it booted.
+    private func hasBecomeReady(within delay: Duration, now: Timestamp) -> Bool {
+        (condition(.ready)?.lastTransitionTime ?? now).remaining(of: delay, now: now) != nil
     }
 
     private func hasReadyPodOnPodNetwork(in snapshot: Snapshot) -> Bool {

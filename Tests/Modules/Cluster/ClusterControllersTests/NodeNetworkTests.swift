@@ -43,6 +43,10 @@ struct NodeNetworkTests {
         node.set(Condition(.networkUnavailable, .isFalse, reason: "CiliumIsUp"), now: now)
         #expect(isExcluded(after: 119))
         #expect(!isExcluded(after: 120))
+        // The host's clock was ahead when its node became Ready.
+        #expect(isExcluded(after: -5))
+        #expect(!isExcluded(after: -121))
+        #expect(!isExcluded(after: -8 * 3600))
 
         // Only a ready pod on this node's pod network shortens the wait.
         for (host, usesHostNetwork, isReady, shortens) in [
@@ -108,5 +112,6 @@ struct NodeNetworkTests {
         node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: now)
         #expect(node.reportingNetwork(in: snapshot, now: now).isStartingNetwork == isKept)
         #expect(!node.reportingNetwork(in: snapshot, now: now + .seconds(301)).isStartingNetwork)
+        #expect(!node.reportingNetwork(in: snapshot, now: now + .seconds(-3600)).isStartingNetwork)
     }
 }
