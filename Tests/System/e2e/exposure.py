@@ -17,7 +17,8 @@ PKI = "/etc/kubernetes/pki"
 def keys(host: Host) -> list[bytes]:
     """Returns a line of each key that the control-plane hosts of kubeadm share."""
     files = ["ca.key", "sa.key", "front-proxy-ca.key", "etcd/ca.key"]
-    lines = [host.path(f"{PKI}/{file}").read_bytes().splitlines()[2] for file in files]
+    # An RSA key starts with its modulus, which its certificate also has. The last full line is secret.
+    lines = [host.path(f"{PKI}/{file}").read_bytes().splitlines()[-3] for file in files]
     return lines + re.findall(rb'"secret": ?"([^"]+)"', host.path(f"{PKI}/corbel-encryption.json").read_bytes())
 
 
