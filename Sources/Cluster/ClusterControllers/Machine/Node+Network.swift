@@ -67,7 +67,8 @@ extension Node {
         return node
     }
 
-    /// kubelet keeps the time that it has reported, even if the host's clock was hours ahead when it booted.
+    /// Whether the Ready condition changed less than `delay` ago. A time far in the future counts as long ago, since
+    /// kubelet keeps the time that it has reported even if the host's clock was hours ahead when it booted.
     private func hasBecomeReady(within delay: Duration, now: Timestamp) -> Bool {
         (condition(.ready)?.lastTransitionTime ?? now).remaining(of: delay, now: now) != nil
     }
