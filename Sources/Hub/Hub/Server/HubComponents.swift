@@ -69,7 +69,7 @@ struct HubComponents: Sendable {
             storage: QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: true, time: time), time: time,
             random: environment.random)
         patches = PatchService(
-            registry: userRegistry, workers: environment.workers, time: time, logger: environment.logger)
+            registry: userRegistry, workers: environment.backgroundWorkers, time: time, logger: environment.logger)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys, hostBudget, in: environment)
         // Last, since it takes longest.

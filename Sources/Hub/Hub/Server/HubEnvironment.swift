@@ -22,6 +22,8 @@ struct HubEnvironment: Sendable {
     var providers: ProviderAccess
     /// Unpack and resolve the content of tenants.
     var workers = Workers.inProcess
+    /// Compute patches, which takes minutes, with the processor time that other work leaves.
+    var backgroundWorkers = Workers.inProcess
 
     var directory: DataDirectory {
         DataDirectory(

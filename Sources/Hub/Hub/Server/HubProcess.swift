@@ -43,7 +43,9 @@ public struct HubProcess: Sendable {
         var server = HubServer(
             configuration, files: files, time: time, random: random, rehearser: rehearser, provider: provider,
             logger: logger)
-        server.environment.workers = Workers(commandLine: [rehearser.program, HubWorker.command])
+        let worker = [rehearser.program, HubWorker.command]
+        server.environment.workers = Workers(commandLine: worker)
+        server.environment.backgroundWorkers = Workers(commandLine: worker + ["--background"])
         try await FileLock(directory: configuration.dataDirectory).hold { [server] in
             try await server.prepare()
             if let etcd = configuration.etcd {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EffectsLinux
 import Hub
 
 /// `corbel content-worker`: one of the hub's `Workers`.
@@ -12,5 +13,11 @@ struct ContentWorker: AsyncParsableCommand {
             """,
         shouldDisplay: false)
 
-    func run() async throws { try await HubWorker.serve() }
+    @Flag(help: "Run at the lowest priority.")
+    var background = false
+
+    func run() async throws {
+        if background { CurrentExecutable.lowerPriority() }
+        try await HubWorker.serve()
+    }
 }
