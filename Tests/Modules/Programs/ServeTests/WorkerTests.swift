@@ -26,6 +26,25 @@ struct WorkerTests {
         }
     }
 
+    @Test("A background worker has the lowest priority, also among sessions")
+    func yieldsProcessors() async throws {
+        let files = LinuxFiles()
+        let read = { (path: String) in String(decoding: try await files.read(path, limit: 1 << 16), as: UTF8.self) }
+        let workers = Workers(commandLine: [Corbel.path, "content-worker", "--background"])
+        #expect(try await PackDraft(archive: chart(), workers: workers).pack.packName == "till")
+        let worker = try #require(try await Corbel.processes(naming: Corbel.path, "content-worker\0--background").first)
+        // After the name, the third field is the process group and the 17th the nice value; see proc_pid_stat(5).
+        let status = try await read("/proc/\(worker)/stat")
+        let fields = try #require(status.split(separator: ")").last).split(separator: " ")
+        #expect(fields[2] == "\(worker)" && fields[16] == "19")
+        // A kernel may be built without autogroups.
+        if let own = try? await read("/proc/self/autogroup") {
+            let group = try await read("/proc/\(worker)/autogroup")
+            #expect(group.hasSuffix("nice 19\n") && group != own)
+        }
+        withExtendedLifetime(workers) {}
+    }
+
     @Test("A worker that does not start is not the fault of the content")
     func reportsFailedStart() async throws {
         let workers = Workers(commandLine: ["/nonexistent"])
